@@ -103,7 +103,8 @@ let groups: [[Target]] = [
       // OpenSSL's libcrypto, whose static library comes with the headers
       .systemLibrary(name: "CLibCrypto", providers: [.apt(["libssl-dev"])]),
       pure("Cryptography", ["CLibCrypto"]),
-      shell("ErrorText", [nioCore, nioPosix]),
+      pure("CodingErrorText"),
+      shell("ErrorText", ["CodingErrorText", nioCore, nioPosix]),
       // The CRDs, the dashboard and the templates of the Helm chart, which are embedded in the binary
       .target(name: "CEmbeddedFiles"),
       .target(name: "CProcess"),
@@ -434,21 +435,55 @@ let groups: [[Target]] = [
   group(
     "Commands",
     [
-      shell(
-        "ClusterInspection",
+      pure(
+        "ClusterModel",
         [
-          "ErrorText", "Timekeeping", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML",
-          "MetalLBAPI",
-          "LegacyConfiguration", "ClusterConfiguration", "ConfigurationWatch", "IPAllocation",
-          "ServiceAssignment", "Announcement", "HostRules", "OperatorRendering", "KubernetesClient",
-          nioCore, nioPosix,
+          "Announcement", "ClusterConfiguration", "IPAllocation", "KubernetesAPI", "Membership",
+          "MetalLBAPI", "NetworkAddresses", "OperatorRendering", "ServiceAssignment",
+        ]),
+      pure(
+        "ChangePlanning",
+        [
+          "Announcement", "ClusterConfiguration", "ClusterModel", "CodingErrorText",
+          "KubernetesAPI", "KubernetesYAML", "LegacyConfiguration", "MetalLBAPI",
+          "NetworkAddresses", "OperatorRendering", "ServiceAssignment",
+        ]),
+      pure(
+        "Diagnosis",
+        [
+          "Announcement", "ChangePlanning", "ClusterConfiguration", "ClusterModel", "HostRules",
+          "IPAllocation", "KubernetesAPI", "MetalLBAPI", "NetworkAddresses", "OperatorRendering",
+          "ServiceAssignment",
+        ]),
+      pure(
+        "Reports",
+        [
+          "Announcement", "ChangePlanning", "ClusterConfiguration", "ClusterModel", "Diagnosis",
+          "IPAllocation", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "NetworkAddresses",
+          "OperatorRendering", "ServiceAssignment",
+        ]),
+      shell(
+        "ClusterAccess",
+        [
+          "Announcement", "ChangePlanning", "ClusterConfiguration", "ClusterModel",
+          "ConfigurationWatch", "Diagnosis", "ErrorText", "KubernetesAPI", "KubernetesClient",
+          "KubernetesYAML", "LegacyConfiguration", "MetalLBAPI", "NetworkAddresses",
+          "OperatorRendering", "Reports", "ServiceAssignment", "Timekeeping", nioCore, nioPosix,
+        ]),
+      shell(
+        "Installing",
+        [
+          "Announcement", "ClusterAccess", "ClusterConfiguration", "ClusterModel", "Diagnosis",
+          "KubernetesAPI", "KubernetesClient", "MetalLBAPI", "NetworkAddresses",
+          "OperatorRendering", "Reports", "Timekeeping",
         ]),
       shell(
         "KubectlPlugin",
         [
+          "ChangePlanning", "ClusterAccess", "ClusterModel", "Diagnosis", "Installing", "Reports",
           "ErrorText", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
-          "LegacyConfiguration", "OperatorRendering", "KubernetesClient",
-          "ClusterInspection", "CProcess", "Cryptography", argumentParser, nioCore,
+          "LegacyConfiguration", "OperatorRendering", "KubernetesClient", "CProcess",
+          "Cryptography", argumentParser, nioCore,
         ]),
       .executableTarget(
         name: "kubectl-metallb", dependencies: ["KubectlPlugin"], swiftSettings: settings),
@@ -467,14 +502,15 @@ let groups: [[Target]] = [
           unixSignals,
         ],
         swiftSettings: settings),
-      tests(
-        "ClusterInspection",
-        [
-          "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
-          "LegacyConfiguration", "ClusterConfiguration", "KubernetesClient", "IPAllocation",
-          "ServiceAssignment", "Announcement", "KubernetesTesting", "LabCluster",
-          "ManualTime", "Timekeeping", "OperatorRendering", "GoldenFiles",
-        ], exclude: ["Golden"]),
+      .testTarget(
+        name: "ClusterInspectionTests",
+        dependencies: [
+          "Announcement", "ChangePlanning", "ClusterAccess", "ClusterConfiguration", "ClusterModel",
+          "Diagnosis", "GoldenFiles", "KubernetesAPI", "KubernetesClient", "KubernetesTesting",
+          "KubernetesYAML", "LabCluster", "LegacyConfiguration", "ManualTime", "MetalLBAPI",
+          "NetworkAddresses", "OperatorRendering", "Reports", "SeededRandomness",
+          "ServiceAssignment", "Timekeeping",
+        ], exclude: ["Golden"], swiftSettings: settings),
       .testTarget(
         name: "CommandLineTests",
         dependencies: [
@@ -498,16 +534,16 @@ let groups: [[Target]] = [
       shell(
         "LabScenarios",
         [
-          "ErrorText", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
-          "OperatorRendering",
-          "KubernetesClient", "ControllerRuntime", "ClusterInspection", "NetworkLab", "LabCluster",
-          "HTTPServing", httpTypes, hummingbirdCore, logging, nioCore, serviceLifecycle,
+          "ClusterAccess", "ClusterModel", "Reports", "ErrorText", "NetworkAddresses",
+          "KubernetesAPI", "KubernetesYAML",
+          "MetalLBAPI", "OperatorRendering", "KubernetesClient", "ControllerRuntime", "NetworkLab",
+          "LabCluster", "HTTPServing", httpTypes, hummingbirdCore, logging, nioCore,
+          serviceLifecycle,
         ]),
       .executableTarget(
         name: "metallb-lab",
         dependencies: [
-          "ErrorText", "KubernetesAPI", "KubernetesClient", "OperatorRendering",
-          "ClusterInspection",
+          "Reports", "ErrorText", "KubernetesAPI", "KubernetesClient", "OperatorRendering",
           "KubectlPlugin", "NetworkLab", "LabCluster", "LabScenarios", argumentParser, logging,
           serviceLifecycle, unixSignals,
         ],
@@ -517,8 +553,7 @@ let groups: [[Target]] = [
       tests(
         "LabScenarios",
         [
-          "NetworkAddresses", "KubernetesAPI", "ClusterInspection", "NetworkLab", "LabCluster",
-          "GoldenFiles",
+          "Reports", "NetworkAddresses", "KubernetesAPI", "NetworkLab", "LabCluster", "GoldenFiles",
         ], exclude: ["Golden"]),
     ]),
   [

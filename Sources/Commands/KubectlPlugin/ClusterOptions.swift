@@ -1,9 +1,12 @@
 package import ArgumentParser
-import ClusterInspection
+import ClusterAccess
+import ClusterModel
+import Diagnosis
 import ErrorText
 import KubernetesAPI
 import KubernetesClient
 import KubernetesYAML
+import Reports
 
 /// The options that select the cluster and MetalLB's namespace.
 ///

@@ -1,5 +1,6 @@
 package import ArgumentParser
-import ClusterInspection
+import ChangePlanning
+import ClusterAccess
 import ErrorText
 import FoundationEssentials
 import KubernetesAPI

@@ -1,8 +1,10 @@
 package import ArgumentParser
-import ClusterInspection
+import ClusterAccess
+import Diagnosis
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
+import Reports
 
 package struct ExplainCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(

@@ -1,5 +1,6 @@
 package import ArgumentParser
-import ClusterInspection
+import ClusterAccess
+import ClusterModel
 import FoundationEssentials
 import KubernetesAPI
 

@@ -1,8 +1,9 @@
 import ArgumentParser
-import ClusterInspection
 import ErrorText
+import Installing
 import NetworkAddresses
 import OperatorRendering
+import Reports
 
 struct InstallCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

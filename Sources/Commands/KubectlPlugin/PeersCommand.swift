@@ -1,7 +1,10 @@
 package import ArgumentParser
-import ClusterInspection
+import ClusterAccess
+import ClusterModel
+import Diagnosis
 import KubernetesAPI
 import MetalLBAPI
+import Reports
 
 package struct PeersCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(

@@ -1,9 +1,11 @@
 package import ArgumentParser
-import ClusterInspection
+import ChangePlanning
+import ClusterAccess
 import KubernetesAPI
 import KubernetesClient
 import KubernetesYAML
 import MetalLBAPI
+import Reports
 
 package struct PlanCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(

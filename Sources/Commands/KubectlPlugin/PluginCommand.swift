@@ -1,7 +1,7 @@
 package import ArgumentParser
-import ClusterInspection
 import ErrorText
 import OperatorRendering
+import Reports
 
 /// The user-facing commands, shared by the kubectl plugin and the `metallb` binary. They must not depend on Linux,
 /// because the plugin also runs on users' workstations.

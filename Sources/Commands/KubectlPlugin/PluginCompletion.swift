@@ -1,8 +1,9 @@
 import ArgumentParser
-import ClusterInspection
+import Diagnosis
 import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
+import Reports
 
 /// Provides shell completion. kubectl runs `kubectl_complete-metallb`, and the scripts of ``CompletionCommand`` run
 /// `metallb __complete`, with the words typed so far. The last word may be empty. The output consists of

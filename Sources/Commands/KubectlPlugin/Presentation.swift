@@ -1,8 +1,10 @@
 import ArgumentParser
-import ClusterInspection
+import ClusterAccess
+import Diagnosis
 import ErrorText
 import KubernetesAPI
 import KubernetesClient
+import Reports
 
 /// The result of a command, as text and as JSON.
 struct InspectionOutput: Sendable {

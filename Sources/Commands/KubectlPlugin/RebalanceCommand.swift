@@ -1,5 +1,7 @@
 package import ArgumentParser
-import ClusterInspection
+import ChangePlanning
+import ClusterAccess
+import Reports
 
 package struct RebalanceCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(

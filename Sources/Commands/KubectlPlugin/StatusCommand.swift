@@ -1,7 +1,9 @@
 package import ArgumentParser
-import ClusterInspection
+import ClusterAccess
+import Diagnosis
 import KubernetesAPI
 import MetalLBAPI
+import Reports
 
 package struct StatusCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(

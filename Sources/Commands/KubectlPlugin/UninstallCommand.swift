@@ -1,5 +1,5 @@
 import ArgumentParser
-import ClusterInspection
+import Installing
 
 struct UninstallCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -58,7 +58,7 @@ extension ConfigurationState.Status {
       reason: ConfigurationWarning.Reason.noHostRules.rawValue,
       messages: assessment.warnings.filter { $0.reason == .noHostRules }.map(\.message))
     addCondition(
-      type: MetricsEndpointState.conditionType, reason: "EndpointClosed",
+      type: ConfigurationState.metricsUnavailableCondition, reason: "EndpointClosed",
       messages: metricsFailure.map { [$0] } ?? [])
     self.init(
       result: assessment.isValid ? .valid : .invalid,

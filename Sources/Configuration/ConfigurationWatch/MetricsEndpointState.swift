@@ -2,9 +2,6 @@ import Synchronization
 
 /// Passes the state of a process's metrics endpoint to its current ``ConfigurationStateWriter``.
 package final class MetricsEndpointState: Sendable {
-  /// The type of the `ConfigurationState` condition that is present while the endpoint is closed.
-  package static let conditionType = "MetricsUnavailable"
-
   private struct State {
     var failure: String?
     var observer: (@Sendable () -> Void)?

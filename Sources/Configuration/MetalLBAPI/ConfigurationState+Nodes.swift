@@ -14,6 +14,8 @@ extension ConfigurationState {
   package static let missingHostRulesCondition = "WithoutHostRules"
   /// The condition type that a speaker sets to advertise support for ``SpeakerQuery``.
   package static let acceptsQueriesCondition = "AcceptsQueries"
+  /// The condition type that is present while the component's metrics endpoint is closed.
+  package static let metricsUnavailableCondition = "MetricsUnavailable"
 
   /// Whether the component responds to queries. The controller and upstream's speakers do not.
   package var acceptsQueries: Bool {

@@ -8,6 +8,8 @@ package enum MetalLBComponent: String, CaseIterable, Sendable {
   case frrK8s = "frr-k8s"
   case webhookServer = "webhook-server"
   case statusCleaner = "statuscleaner"
+  /// The Pods that pull a new image onto the nodes before the speakers restart.
+  case speakerImage = "speaker-image"
 
   /// Identifies a Pod, a Pod template or a workload by the labels that manifests, operators and charts set.
   ///
@@ -33,7 +35,7 @@ package enum MetalLBComponent: String, CaseIterable, Sendable {
   private var hasGenericName: Bool {
     switch self {
     case .operator, .controller, .webhookServer: true
-    case .speaker, .frrK8s, .statusCleaner: false
+    case .speaker, .frrK8s, .statusCleaner, .speakerImage: false
     }
   }
 
@@ -43,7 +45,7 @@ package enum MetalLBComponent: String, CaseIterable, Sendable {
     case .operator: ["manager"]
     case .controller, .speaker: [rawValue, "metallb-\(rawValue)"]
     case .frrK8s: ["controller", rawValue]
-    case .webhookServer: [rawValue]
+    case .webhookServer, .speakerImage: [rawValue]
     case .statusCleaner: ["frr-k8s-statuscleaner", "frr-k8s-webhook-server"]
     }
   }

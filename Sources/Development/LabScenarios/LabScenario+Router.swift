@@ -1,4 +1,5 @@
-internal import ClusterInspection
+internal import ClusterAccess
+internal import ClusterModel
 internal import KubernetesAPI
 internal import KubernetesClient
 internal import LabCluster

@@ -1,6 +1,6 @@
-package import ClusterInspection
 internal import ErrorText
 package import KubernetesAPI
+package import Reports
 private import Synchronization
 
 /// The live output of a scenario: one line per step, with its end time, its duration and its result.

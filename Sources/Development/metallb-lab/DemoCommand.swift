@@ -1,9 +1,9 @@
 import ArgumentParser
-import ClusterInspection
 import KubectlPlugin
 import KubernetesAPI
 import LabScenarios
 import NetworkLab
+import Reports
 
 /// Runs through the typical life cycle of a MetalLB installation, and times each step.
 struct DemoCommand: AsyncParsableCommand {

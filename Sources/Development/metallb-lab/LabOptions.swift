@@ -1,5 +1,4 @@
 import ArgumentParser
-import ClusterInspection
 import KubectlPlugin
 import LabCluster
 import LabScenarios

@@ -1,9 +1,9 @@
 import ArgumentParser
-import ClusterInspection
 import KubectlPlugin
 import KubernetesAPI
 import LabScenarios
 import NetworkLab
+import Reports
 import UnixSignals
 
 @main

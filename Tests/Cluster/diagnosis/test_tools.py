@@ -9,7 +9,8 @@ import time
 
 import pytest
 
-from harness import BINARIES
+from harness import BINARIES, NAMESPACE
+from harness.api import new_object
 from harness.commands import Background, run
 from harness.faults import address_on, filtering, link_down, send
 from harness.installation import Installation
@@ -163,3 +164,15 @@ def test_explain_names_another_host_with_the_address(lab, cli):
     with address_on(lab, "client", f"{lab.address()}/32"):
         cli.expect(f"explain {lab.address()} -o json", '"OtherHost"', link["address"], status=2)
     cli.wait_until_working(lab.address())
+
+
+@pytest.mark.parametrize("component", ["operator", "webhook-server", "controller"])
+def test_evicted_pod_is_not_a_problem(lab, installation, component):
+    running = lab.api.list("Pod", NAMESPACE, labels=f"component={component}")[0]
+    # Without the hash, the ReplicaSet does not adopt the copy. Without a scheduler, no kubelet starts it.
+    labels = {key: value for key, value in running["metadata"]["labels"].items() if key != "pod-template-hash"}
+    spec = running["spec"] | {"nodeName": "", "schedulerName": "none"}
+    with lab.api.applied(new_object("v1", "Pod", "evicted", NAMESPACE, labels, spec=spec)):
+        status = json.dumps({"status": {"phase": "Failed", "reason": "Evicted"}})
+        run(f"kubectl -n {NAMESPACE} patch pod evicted --subresource=status -p '{status}'")
+        installation.cli.wait_for("status")

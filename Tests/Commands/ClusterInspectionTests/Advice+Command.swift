@@ -1,4 +1,4 @@
-import ClusterInspection
+@testable import Diagnosis
 
 extension Advice {
   /// The command of a fix or of a next step.

@@ -1,7 +1,9 @@
-import ClusterInspection
 import KubernetesAPI
 import KubernetesClient
 import Testing
+
+@testable import ClusterAccess
+@testable import ClusterModel
 
 @Suite struct ClusterReaderTests {
   private let reader = ClusterReader(

@@ -1,10 +1,11 @@
-import ClusterInspection
 import KubernetesAPI
 import KubernetesClient
 import ManualTime
 import Synchronization
 import Testing
 import Timekeeping
+
+@testable import ClusterAccess
 
 @Suite struct ClusterWatcherTests {
   private struct StopWatching: Error {}

@@ -3,7 +3,9 @@ import MetalLBAPI
 import NetworkAddresses
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 /// Tests how `metallb explain` weighs the connections from this machine against the speakers' probes.
 @Suite struct ConnectionEvidenceTests {

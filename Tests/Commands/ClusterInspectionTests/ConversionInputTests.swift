@@ -1,5 +1,4 @@
 import ClusterConfiguration
-import ClusterInspection
 import GoldenFiles
 import KubernetesAPI
 import KubernetesClient
@@ -9,6 +8,9 @@ import MetalLBAPI
 import NetworkAddresses
 import ServiceAssignment
 import Testing
+
+@testable import ChangePlanning
+@testable import ClusterAccess
 
 struct ConversionInputTests {
   static let legacyConfiguration = """

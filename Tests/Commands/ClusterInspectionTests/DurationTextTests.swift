@@ -1,6 +1,6 @@
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
 
 @Suite struct DurationTextTests {
   @Test func `Any duration that a speaker reports can be shown`() {

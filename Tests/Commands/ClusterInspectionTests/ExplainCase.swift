@@ -3,7 +3,8 @@ import MetalLBAPI
 import NetworkAddresses
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
 
 /// A broken cluster, and the failure that `metallb explain` must report for it.
 struct ExplainCase: CustomTestStringConvertible {

@@ -1,4 +1,4 @@
-import ClusterInspection
+@testable import Diagnosis
 
 extension FindingReason {
   /// The description in the JSON reference, in Markdown.

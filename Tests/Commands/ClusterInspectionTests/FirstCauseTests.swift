@@ -4,7 +4,9 @@ import MetalLBAPI
 import NetworkAddresses
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 /// Tests that `status` and `explain` name the same first cause, and report nothing for similar setups that work.
 struct FirstCauseTests {

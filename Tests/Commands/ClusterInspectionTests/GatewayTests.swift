@@ -3,13 +3,15 @@ import KubernetesAPI
 import NetworkAddresses
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
 @testable import MetalLBAPI
+@testable import Reports
 
 @Suite struct GatewayTests {
   private static let nginxClass = "gateway.nginx.org/nginx-gateway-controller"
 
-  private func gatewayChecks(in shop: ShopCluster, requesting addresses: String...) -> [Check] {
+  private func gatewayChecks(in shop: ShopCluster, requesting addresses: String...) -> [Finding] {
     let gateway: JSONValue = [
       "spec": ["addresses": .array(addresses.map { ["value": .string($0)] })]
     ]

@@ -2,7 +2,9 @@ import KubernetesAPI
 import MetalLBAPI
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 /// Tests of the `handover` line of `metallb explain`.
 @Suite struct HandoverCheckTests {
@@ -10,7 +12,7 @@ import Testing
   private func handoverCheck(
     _ reports: [String: SpeakerResponse.Coverage],
     _ change: (inout ShopCluster) -> Void = { _ in }
-  ) throws -> Check {
+  ) throws -> Finding {
     var shop = ShopCluster(change)
     shop.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())
     shop.metalLB?.spec?.extensions = .init(failover: .init(connections: .handover))

@@ -4,7 +4,9 @@ import MetalLBAPI
 import NetworkAddresses
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 /// Tests that `metallb explain` does not report a Service as working when some evidence contradicts that.
 @Suite struct InconclusiveResultTests {

@@ -1,4 +1,3 @@
-import ClusterInspection
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -10,6 +9,12 @@ import OperatorRendering
 import Synchronization
 import Testing
 import Timekeeping
+
+@testable import ChangePlanning
+@testable import ClusterAccess
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 /// Tests of the commands against an API server, including users with few permissions. Nothing is announced, and a stub
 /// responds in place of the speakers.
@@ -461,7 +466,10 @@ import Timekeeping
       _ = try await client.create(event)
       let report = try await fixture.inspector(probes: false).status()
       #expect(report.result == .broken)
-      #expect(report.problems.filter { $0.state == .failed }.map(\.object) == ["DaemonSet speaker"])
+      #expect(
+        report.problems.filter { $0.state == .failed }.map(\.subject.description) == [
+          "DaemonSet speaker"
+        ])
       #expect(report.problems.first?.message.contains("exceeded quota: pods") == true)
 
       let manifest = "metallb-operator-openshift.yaml"
@@ -774,7 +782,7 @@ import Timekeeping
         (template.metadata.name, template.metadata.namespace) = ("\(object.name.name)-x", namespace)
         pods.append(try await client.create(Pod(metadata: template.metadata, spec: template.spec)))
       }
-      func reported() async throws -> [Problem] {
+      func reported() async throws -> [Finding] {
         try await fixture.inspector(probes: false).status().problems.filter {
           $0.reason == .serviceAccountRecreated
         }
@@ -790,7 +798,7 @@ import Timekeeping
       }
       let problems = try await reported()
       for name in pods.map(\.metadata.name) {
-        let advice = problems.first { $0.object == "Pod \(name)" }?.advice ?? []
+        let advice = problems.first { $0.subject == .pod(name) }?.advice ?? []
         #expect("\(advice)".contains("kubectl -n \(namespace) delete pod \(name)"), "\(name)")
       }
     }
@@ -862,7 +870,7 @@ import Timekeeping
       while broken.result == .works { broken = try await inspector.status() }
       #expect(broken.result == .broken)
       let problem = broken.problems.first { $0.reason == .noOwner }
-      #expect(problem?.object == "service \(fixture.serviceName)", "\(broken.problems)")
+      #expect(problem?.subject == .service(fixture.serviceName), "\(broken.problems)")
       #expect(problem?.message.contains("192.0.2.3") == true)
     }
   }

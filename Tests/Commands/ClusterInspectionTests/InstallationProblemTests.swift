@@ -1,9 +1,12 @@
 import Announcement
-import ClusterInspection
 import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import Testing
+
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 /// Tests that `metallb status` reports installation problems even while the existing Services remain announced.
 @Suite struct InstallationProblemTests {

@@ -4,8 +4,11 @@ import KubernetesAPI
 import NetworkAddresses
 import Testing
 
-@testable import ClusterInspection
+@testable import ChangePlanning
+@testable import ClusterModel
+@testable import Diagnosis
 @testable import MetalLBAPI
+@testable import Reports
 
 /// Generates the reference for the JSON output, and compares it with the output of every command.
 @Suite struct JSONReferenceTests {

@@ -3,7 +3,9 @@ import ClusterConfiguration
 import KubernetesAPI
 import Testing
 
-@testable import ClusterInspection
+@testable import ChangePlanning
+@testable import ClusterModel
+@testable import Diagnosis
 @testable import MetalLBAPI
 
 /// Tests `explain` and `plan` for `shop/web`, which has Pods on worker-1 and worker-2 and shares its address with an older

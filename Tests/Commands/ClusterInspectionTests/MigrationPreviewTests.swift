@@ -6,7 +6,9 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-@testable import ClusterInspection
+@testable import ChangePlanning
+@testable import ClusterAccess
+@testable import Reports
 
 struct MigrationPreviewTests {
   private func takeover(deployments: [JSONValue] = [], daemonSets: [JSONValue] = []) throws

@@ -7,7 +7,9 @@ import OperatorRendering
 import ServiceAssignment
 import Testing
 
-@testable import ClusterInspection
+@testable import ChangePlanning
+@testable import ClusterModel
+@testable import Reports
 
 /// Tests of `metallb plan --migrate` against upstream MetalLB.
 @Suite struct MigrationReportTests {

@@ -3,7 +3,8 @@ import KubernetesAPI
 import MetalLBAPI
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Reports
 
 @Suite struct MoveHistoryTests {
   private static let start = Timestamp(seconds: 1_800_000_000)

@@ -8,7 +8,10 @@ import NetworkAddresses
 import ServiceAssignment
 import Testing
 
-@testable import ClusterInspection
+@testable import ChangePlanning
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 /// Tests of `metallb plan --drain` and `metallb rebalance`. In `ShopCluster`, worker-2 announces `shop/web`.
 @Suite struct MovePlanTests {
@@ -84,6 +87,16 @@ import Testing
     #expect(plan.text(.plain).contains("unverified") && plan.json["verified"] == false)
     #expect(plan.isInconclusive)
     #expect(!drainPlan(for: "worker-2", in: ShopCluster()).isInconclusive)
+  }
+
+  @Test func `With Balanced placement, a plan is inconclusive if the owners cannot be read`() {
+    let shop = ShopCluster { $0.l2Advertisements = [Self.balancedAdvertisement()] }
+    var cluster = shop.snapshot
+    cluster.layer2Statuses = .forbidden
+    cluster.unreadableKinds = [ServiceL2Status.resource]
+    for node in shop.nodes.map(\.metadata.name) {
+      #expect(DrainPlan(node, services: [shop.service], endpoints: [:], in: cluster).isInconclusive)
+    }
   }
 
   @Test func `A node is drained only if it has no addresses and a connection count of zero`() {

@@ -5,7 +5,9 @@ import MetalLBAPI
 import NetworkAddresses
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 /// Tests the reports on clusters in which other software announces the addresses or owns the CRDs of frr-k8s.
 struct OtherSoftwareTests {
@@ -64,7 +66,7 @@ struct OtherSoftwareTests {
     var cluster = shop.snapshot
     var inventory = ServiceInventory([shop.service], in: cluster)
     let target = try #require(inventory.probeTargets(in: cluster).first)
-    cluster.isPoolReachable = [target.pool.source: isReachable]
+    cluster.poolProbes = [target.pool.source: isReachable ? .reachable : .unreachable]
     inventory.applyExternalAnnouncements(in: cluster)
     let problems = StatusReport(cluster, inventory: inventory).problems
     #expect(problems.map(\.reason) == (isReachable ? [] : [.noOwner]))

@@ -1,4 +1,6 @@
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 /// The top-level objects that the commands print.
 extension OutputSchema {

@@ -2,7 +2,10 @@ import Announcement
 import MetalLBAPI
 import ServiceAssignment
 
-@testable import ClusterInspection
+@testable import ChangePlanning
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 /// The objects that appear inside the output of the commands.
 extension OutputSchema {
@@ -38,7 +41,7 @@ extension OutputSchema {
     ])
 
   static let problem: Self = Self(
-    "Problem", "A failure or a warning about the installation.", rowKeys: Problem.keys,
+    "Problem", "A failure or a warning about the installation.", rowKeys: Finding.keys,
     [
       ("state", .values(["failed", "warning"]), "The severity."),
       ("reason", .reason, "The cause."),
@@ -72,9 +75,9 @@ extension OutputSchema {
     ])
 
   static let check: Self = Self(
-    "Check", "One step on the path from a Service to its clients.", rowKeys: Check.keys,
+    "Check", "One step on the path from a Service to its clients.", rowKeys: CheckRow.keys,
     [
-      ("check", .values(of: Check.Step.self), "The step."),
+      ("check", .values(of: Finding.Step.self), "The step."),
       ("peer", .string, "The name of the BGPPeer that the check applies to."),
       ("state", .values(of: CheckState.self), "The outcome."),
       ("reason", .reason, "The cause of the finding."),

@@ -1,6 +1,7 @@
 import KubernetesAPI
 
-@testable import ClusterInspection
+@testable import Diagnosis
+@testable import Reports
 
 /// The documented shape of an object in the JSON output of the commands.
 struct OutputSchema: Sendable {

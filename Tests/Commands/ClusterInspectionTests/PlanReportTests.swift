@@ -8,7 +8,10 @@ import MetalLBAPI
 import ServiceAssignment
 import Testing
 
-@testable import ClusterInspection
+@testable import ChangePlanning
+@testable import ClusterAccess
+@testable import ClusterModel
+@testable import Reports
 
 struct PlanReportTests {
   /// Runs `body` with a cluster that has one advertised pool, and one Service with an address from it.

@@ -6,7 +6,7 @@ import MetalLBAPI
 import ServiceAssignment
 import Testing
 
-@testable import ClusterInspection
+@testable import ChangePlanning
 
 /// Tests the guide's recipes for splitting, merging and renaming pools, and the order check of `metallb plan`.
 struct PoolReorganizationTests {

@@ -4,7 +4,9 @@ import MetalLBAPI
 import NetworkAddresses
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 @Suite struct ServiceExplanationTests {
   @Test func `The explanation of a working Service fits on one screen`() throws {
@@ -145,7 +147,7 @@ import Testing
   @Test func `The ping line shows the configuration and is never reported as a test result`() throws
   {
     func check(_ icmpReplies: FeatureState?, _ change: (inout ShopCluster) -> Void = { _ in })
-      -> Check?
+      -> Finding?
     {
       var cluster = ShopCluster {
         $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())

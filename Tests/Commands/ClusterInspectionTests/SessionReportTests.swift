@@ -4,7 +4,9 @@ import KubernetesAPI
 import MetalLBAPI
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 @Suite struct SessionReportTests {
   private func clusterWithPeer(_ change: (inout BGPPeer.Spec) -> Void = { _ in }) -> ClusterSnapshot
@@ -175,6 +177,7 @@ import Testing
     state.metadata.labels[StatusLabel.nodeName] = StatusLabel.value(ofNode: node)
     state.status?.conditions = [ShopCluster.acceptsQueries]
     var cluster = clusterWithPeer()
+    cluster.nodes?.append(ShopCluster.node(node))
     cluster.configurationStates = .found([state])
     #expect(Array(cluster.queryableSpeakers.keys) == [node])
     #expect(cluster.speakerErrors.mapValues { $0.map(\.message) } == [node: ["invalid"]])

@@ -3,7 +3,8 @@ import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
 
 /// A fixture that describes a healthy cluster with the Service `shop/web`. Tests can break any part of it.
 struct ShopCluster {
@@ -311,10 +312,14 @@ struct ShopCluster {
           .init(name: port.name ?? "", port: port.port, protocol: port.protocol ?? "TCP")
         })
     for (index, hint) in endpointHints.enumerated() { slice.endpoints?[index].hints = hint }
-    return ServiceObjects(
+    var objects = ServiceObjects(
       service: service, endpointSlices: endpoints.isEmpty ? [] : [slice], pods: servicePods,
-      namespacePods: namespacePods, events: events.sorted { $0.time < $1.time },
-      ownerNodePods: ownerNodePods, otherServices: otherServices, networkPolicies: networkPolicies)
+      events: events.sorted { $0.time < $1.time })
+    objects.namespacePods = namespacePods
+    objects.ownerNodePods = ownerNodePods
+    objects.otherServices = otherServices
+    objects.networkPolicies = networkPolicies
+    return objects
   }
 
   func explain(_ probeReport: ProbeReport = .none) -> ServiceExplanation {

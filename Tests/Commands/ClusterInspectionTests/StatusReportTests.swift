@@ -6,7 +6,9 @@ import MetalLBAPI
 import NetworkAddresses
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 @Suite struct StatusReportTests {
   private func report(
@@ -34,7 +36,7 @@ import Testing
     let duplicates = report(ShopCluster(), services).problems.filter {
       $0.reason == .duplicateAddress
     }
-    #expect(duplicates.map(\.object) == (isShared ? [] : ["192.0.2.8"]))
+    #expect(duplicates.map(\.subject.description) == (isShared ? [] : ["192.0.2.8"]))
   }
 
   @Test(arguments: StatusView.allCases)
@@ -194,7 +196,7 @@ import Testing
     cluster.layer2Statuses = .forbidden
     let service = ShopCluster().service
     var survey = ServiceInventory([service], in: cluster)
-    survey.markUnknownStates(in: cluster, isPartial: true)
+    survey.isPartial = true
     #expect(survey.rows.map(\.state) == [.unknown])
     #expect(survey.rows.map { $0.addresses.map(\.description) } == [["192.0.2.8"]])
     let report = StatusReport(cluster, inventory: survey)
@@ -292,7 +294,7 @@ import Testing
       .nodes, name: nil, namespace: nil, isWide: false, commands: CommandBuilder())
     #expect(report.result == .broken)
     #expect(report.problems.map(\.reason) == [.speakersPartitioned])
-    #expect(report.problems.first?.object == "node worker-3")
+    #expect(report.problems.first?.subject == .node("worker-3"))
     try expectGolden(text, "status-partition.txt")
     // One response is enough, because a speaker lists all the nodes that it cannot reach.
     let pair = StatusReport(
@@ -319,7 +321,7 @@ import Testing
       cluster, inventory: ServiceInventory([ShopCluster().service], in: cluster),
       responses: Dictionary(uniqueKeysWithValues: responses))
     #expect(report.problems.map(\.reason) == [.speakersPartitioned, .speakersPartitioned])
-    #expect(report.problems.map(\.object) == ["node worker-1", "node worker-2"])
+    #expect(report.problems.map(\.subject.description) == ["node worker-1", "node worker-2"])
     // Each message contains the number of speakers that the node sees, and the total.
     let counts = report.problems.map { $0.message.split(separator: " ").compactMap { Int($0) } }
     #expect(counts == [[1, 3], [2, 3]])
@@ -339,7 +341,7 @@ import Testing
   }
 
   @Test func `The footer lists what was omitted and who can grant access`() throws {
-    var readIssues = ClusterReader.ReadIssues()
+    var readIssues = ReadIssues()
     readIssues.otherInstallations = ["lab", "test"]
     readIssues.forbiddenQueryNamespace = "metallb-system"
     readIssues.forbiddenResources = ["nodes", "ipaddresspools in metallb-system"]

@@ -2,7 +2,7 @@ import Foundation
 import KubernetesAPI
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterAccess
 
 /// Tests the support bundle archive without a cluster.
 @Suite struct SupportBundleArchiveTests {

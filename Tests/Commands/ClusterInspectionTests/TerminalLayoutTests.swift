@@ -1,6 +1,6 @@
 import Testing
 
-@testable import ClusterInspection
+@testable import Reports
 
 @Suite struct TerminalLayoutTests {
   private func sessions(node: String, address: String) -> TextTable {

@@ -3,7 +3,9 @@ import KubernetesAPI
 import MetalLBAPI
 import Testing
 
-@testable import ClusterInspection
+@testable import ClusterModel
+@testable import Diagnosis
+@testable import Reports
 
 /// Tests that replacing the messages of MetalLB's components changes no verdict.
 @Suite struct WordingTests {
@@ -79,7 +81,7 @@ import Testing
     #expect(Set(entries.map(\.reason)).count == 4)
   }
 
-  private func reasons(in shop: ShopCluster) -> [FindingReason] {
+  private func reasons(in shop: ShopCluster) -> [FindingReason?] {
     StatusReport(shop.snapshot, inventory: ServiceInventory([shop.service], in: shop.snapshot))
       .problems.map(\.reason)
   }

@@ -24,7 +24,7 @@ struct MetalLBComponentTests {
     ("", [name: "lb", component: "speaker"], .speaker),
     ("", [name: "metallb", component: "speaker", "component": "network"], .speaker),
     // Anything else
-    ("speaker-image", ["app": "metallb", "component": "speaker-image"], nil),
+    ("speaker-image", ["app": "metallb", "component": "speaker-image"], .speakerImage),
     ("controller", [name: "ingress-nginx", component: "controller"], nil),
     ("backup-controller-manager", ["control-plane": "controller-manager"], nil),
     ("backup", ["component": "operator"], nil),

@@ -1,6 +1,6 @@
-import ClusterInspection
 import GoldenFiles
 import KubernetesAPI
+import Reports
 import Synchronization
 import Testing
 

@@ -1,0 +1,143 @@
+package import Announcement
+import ClusterConfiguration
+package import ClusterModel
+package import KubernetesAPI
+import MetalLBAPI
+package import NetworkAddresses
+
+/// The output of `metallb plan --drain NODE`: where each address would move, and how many connections the node holds.
+package struct DrainPlan: Sendable {
+  /// The addresses of a Service that move together.
+  package struct Row: Sendable, Hashable {
+    package var service: NamespacedName
+    package var addresses: [IPAddress]
+    package var announcementProtocol: AnnouncementProtocol
+    /// The nodes that announce the addresses after the drain: the next owner on layer 2, or all remaining nodes with
+    /// BGP. If empty, no other node can take over, and the drained node keeps announcing until it shuts down.
+    package var nextNodes: [String]
+    /// Whether the addresses move as soon as the node is cordoned, instead of when its Pods terminate.
+    package var movesOnCordon: Bool
+  }
+
+  /// Whether a node can be shut down without breaking connections.
+  package enum Progress: Sendable, Hashable {
+    /// The node announces no address and holds no connection.
+    case drained
+    /// The node still announces addresses or holds connections.
+    case draining
+    /// The node announces an address that no other node can take over.
+    case blocked
+    /// The addresses or the number of connections are unknown.
+    case unknown
+
+  }
+
+  package var node: String
+  package var heldConnections = HeldConnections.notCounted
+  /// The addresses that the node announces, sorted by Service name.
+  package private(set) var rows: [Row] = []
+  /// Whether the plan is based on a speaker's view of the nodes.
+  package private(set) var isVerified: Bool
+  /// Whether an address can move only to nodes with certain interfaces, and the nodes' interfaces are unknown.
+  private var dependsOnUnknownInterfaces = false
+  /// The Services that the node may or may not announce.
+  package private(set) var undeterminedServices: Set<NamespacedName> = []
+
+  /// Whether the drain may be disruptive although no row shows that.
+  package var isInconclusive: Bool { dependsOnUnknownInterfaces || !undeterminedServices.isEmpty }
+
+  /// - Parameters:
+  ///   - services: All LoadBalancer Services.
+  ///   - endpoints: The endpoints, keyed by Service. Omits Services whose endpoints are not known.
+  package init(
+    _ node: String, services: [Service], endpoints: [NamespacedName: UsableEndpoints],
+    in cluster: ClusterSnapshot
+  ) {
+    self.node = node
+    isVerified = cluster.reportedNodes != nil
+    let current = cluster.view
+    let movesOnCordon = current.drainOn(of: node).contains(.cordoned)
+    var view = current
+    view.members.remove(node)
+    let before = cluster.recordedOwners(of: services, endpoints: endpoints, in: current)
+    let after = cluster.recordedOwners(of: services, endpoints: endpoints, in: view)
+    let model = cluster.announcements
+    // A node keeps its addresses while its speaker restarts, although no current status object shows that.
+    let isRestarting = model.health[node] != .up && cluster.restartingSpeakerNodes.contains(node)
+    let fullView = cluster.viewWithAllSpeakers
+    for service in services.sorted(by: { $0.namespacedName < $1.namespacedName }) {
+      let name = service.namespacedName
+      let snapshot = cluster.snapshot(of: service, endpoints: endpoints[name])
+      guard let eligible = try? snapshot.eligibility.get() else { continue }
+      let layer2 = eligible.pool.l2Advertisements(selecting: service)
+      if isRestarting,
+        cluster.candidates(for: service, endpoints: endpoints[name], in: fullView).contains(node)
+      {
+        undeterminedServices.insert(name)
+      }
+      func announcers(_ announcementProtocol: AnnouncementProtocol) -> [String] {
+        let announcers = model[service, endpoints[name]].announcers(announcementProtocol)
+        let mayAnnounce =
+          model.health[node] == .unconfirmed || !cluster.hasStatusObjects(for: announcementProtocol)
+        if announcers == .unknown, mayAnnounce { undeterminedServices.insert(name) }
+        return announcers.names
+      }
+      func addLayer2Row(_ addresses: [IPAddress], successor: String?) {
+        // The election prefers any node to none, even one that cannot reach the clients.
+        let successor =
+          cluster.layer2Policy.canReplace(node, for: snapshot, cluster: view) ? successor : nil
+        if successor != nil, !isVerified, layer2.contains(where: { !$0.interfaces.isEmpty }) {
+          dependsOnUnknownInterfaces = true
+        }
+        rows.append(
+          Row(
+            service: name, addresses: addresses, announcementProtocol: .layer2,
+            nextNodes: successor.map { [$0] } ?? [],
+            movesOnCordon: movesOnCordon))
+      }
+      let owners = layer2.isEmpty ? [] : announcers(.layer2)
+      let isOwner = owners.contains(node)
+      // The election rules do not predict a recorded owner.
+      if before.recordsOwners(for: name), !cluster.canRead(ServiceL2Status.resource) {
+        undeterminedServices.insert(name)
+      }
+      if isOwner, before.recordsOwners(for: name) {
+        let present = before.placement(of: name, in: current, policy: cluster.layer2Policy)
+        let next = after.placement(of: name, in: view, policy: cluster.layer2Policy)
+        for placement in present where placement.node == node {
+          let successor = next.first { $0.addresses == placement.addresses }?.node
+          addLayer2Row(placement.addresses, successor: successor)
+        }
+      } else if isOwner {
+        let next = try? cluster.eligibility(of: service, endpoints: endpoints[name], in: view)
+        addLayer2Row(eligible.addresses, successor: next?.order.first)
+      }
+      let bgp = eligible.pool.bgpAdvertisements(selecting: service)
+      guard !bgp.isEmpty else { continue }
+      var next = Set(announcers(.bgp))
+      guard next.remove(node) != nil else { continue }
+      // If `maxNextHops` limits the number of advertising nodes, a standby node takes over. So does a node with a
+      // lower rank for a shared address.
+      if next.isEmpty,
+        eligible.sharingRanks != nil || bgp.contains(where: { $0.maxNextHops != nil })
+      {
+        next = Set(BGPEligibility(of: service, endpoints[name], in: cluster, view).peersByNode.keys)
+      }
+      rows.append(
+        Row(
+          service: name, addresses: eligible.addresses, announcementProtocol: .bgp,
+          nextNodes: next.sorted(),
+          movesOnCordon: movesOnCordon))
+    }
+  }
+
+  /// Whether the drain leaves an address without a node.
+  package var isDisruptive: Bool { rows.contains { $0.nextNodes.isEmpty } }
+
+  package var progress: Progress {
+    if isDisruptive { return .blocked }
+    guard let count = heldConnections.count, undeterminedServices.isEmpty else { return .unknown }
+    return rows.isEmpty && count == 0 ? .drained : .draining
+  }
+
+}

@@ -1,0 +1,42 @@
+package import ClusterModel
+import KubernetesAPI
+import KubernetesClient
+import MetalLBAPI
+import OperatorRendering
+
+extension ClusterReader {
+  /// Compares the kinds that the user may read. Returns nil if this project's operator was not found.
+  package func installationDrift(in cluster: ClusterSnapshot) async throws -> InstallationDrift? {
+    guard let name = cluster.components?[.operator]?.objectName else { return nil }
+    let namespace = cluster.location.namespace
+    let deployment = try await read(Deployment.resource, in: namespace) {
+      try await LiveObject(client.get(Deployment.resource, name, namespace: namespace))
+    }
+    guard let deployment = deployment.value,
+      let expected = try ExpectedInstallation(operator: deployment.value.decode(Deployment.self))
+    else { return nil }
+
+    var live: [ResourceKind: [JSONValue]] = [:]
+    try await withThrowingTaskGroup(of: (ResourceKind, [JSONValue]?).self) { group in
+      for kind in expected.kinds {
+        group.addTask { (kind, try await self.objectsToCompare(kind, in: namespace)) }
+      }
+      for try await (kind, objects) in group { live[kind] = objects }
+    }
+    return InstallationDrift(
+      differences: try expected.differences(
+        from: live, spec: cluster.metalLB?.spec, runsFRRK8s: cluster.components?[.frrK8s] != nil),
+      otherVersion: deployment.otherVersion,
+      isFromManifest: deployment.isOperatorFromManifest)
+  }
+
+  private func objectsToCompare(_ kind: ResourceKind, in namespace: String) async throws
+    -> [JSONValue]?
+  {
+    let scope = kind.isNamespaced ? namespace : nil
+    let options = ListOptions(representation: kind == InstalledCRD.resource ? .metadata : .json)
+    return try await read(kind, in: scope) {
+      try await client.list(kind, namespace: scope, options: options).items
+    }.value
+  }
+}

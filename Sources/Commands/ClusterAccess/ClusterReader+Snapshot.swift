@@ -1,0 +1,102 @@
+import ClusterConfiguration
+package import ClusterModel
+import ConfigurationWatch
+package import KubernetesAPI
+import KubernetesClient
+import KubernetesYAML
+package import MetalLBAPI
+
+extension ClusterSnapshot {
+  /// - Throws: An error if the API server is unreachable or rejects the user's credentials.
+  package init(_ reader: ClusterReader, location: MetalLBLocation, now: Timestamp) async throws {
+    let namespace = location.namespace
+    async let components = reader.components(in: namespace)
+    async let metalLB = reader.find(MetalLB.self, MetalLB.singletonName, in: namespace)
+    async let nodes = reader.list(Node.self)
+    async let namespaces = reader.list(Namespace.self)
+    async let pods = reader.list(Pod.self, in: namespace)
+    async let proxy = reader.find(
+      ConfigMap.self, "kube-proxy", in: "kube-system", reportsFailure: false)
+    async let proxyPods = reader.list(
+      Pod.self, in: "kube-system", options: ListOptions(labelSelector: "k8s-app=kube-proxy"),
+      reportsFailure: false)
+    async let layer2Statuses = reader.list(ServiceL2Status.self, in: namespace)
+    async let bgpStatuses = reader.list(ServiceBGPStatus.self, in: namespace)
+    async let states = reader.list(ConfigurationState.self, in: namespace)
+    async let sessions = reader.sessions(in: namespace)
+    async let configuration = ConfigurationSources(
+      reading: reader.client, namespace: namespace, readsNodes: false,
+      onReadFailure: { reader.recordFailure($0, in: namespace, $1) })
+    var sources = try await configuration
+    sources.namespaces = try await namespaces.items
+    try await self.init(
+      location: location, components: components, metalLB: metalLB.value ?? nil, sources: sources,
+      nodes: nodes.value, pods: pods.value, layer2Statuses: layer2Statuses,
+      bgpStatuses: bgpStatuses, configurationStates: states, bgpSessionStates: sessions, now: now)
+    setKubeProxyPods(try await proxyPods.items)
+    copyReadFailures(from: reader)
+    if case .found(let configMap?) = try await proxy, !areSpeakersDisabled {
+      isStrictARPMissing = KubeProxySettings(configMap)?.isStrictARPMissing ?? false
+    }
+  }
+
+  /// Copies the reader's current unreadable and failed kinds.
+  mutating func copyReadFailures(from reader: ClusterReader) {
+    unreadableKinds = reader.unreadableKinds
+    failedKinds = reader.failedKinds
+  }
+}
+
+extension MetalLBLocation {
+  /// The label selectors for the speaker DaemonSet: the first for the manifests and the operator, and the second for
+  /// the Helm chart.
+  static let speakerSelectors = [
+    "app=metallb,component=speaker",
+    "app.kubernetes.io/name=metallb,app.kubernetes.io/component=speaker",
+  ]
+
+  /// - Parameter name: The namespace that the user specified, or empty or nil if none was specified.
+  package init(named name: String?, reader: ClusterReader) async throws {
+    // Also list the pools. If no speakers are deployed, the namespace of the pools identifies the installation.
+    async let pools = reader.list(IPAddressPool.self, reportsFailure: false)
+    let namespaces = try await Self.namespacesWithSpeakers(reader)
+    let standard = namespaces.contains(Self.defaultNamespace) ? Self.defaultNamespace : nil
+    let named = name.flatMap { $0.isEmpty ? nil : $0 }
+    var found = named ?? standard ?? namespaces.min()
+    if found == nil { found = try await pools.items.compactMap(\.metadata.namespace).min() }
+    self.init(namespace: found ?? Self.defaultNamespace)
+    isKnown = found != nil
+    otherNamespaces = namespaces.subtracting([namespace]).sorted()
+  }
+
+  private static func namespacesWithSpeakers(_ reader: ClusterReader) async throws -> Set<String> {
+    var found: Set<String> = []
+    for selector in speakerSelectors {
+      let options = ListOptions(labelSelector: selector)
+      var speakers = try await reader.list(DaemonSet.self, options: options, reportsFailure: false)
+      if speakers.isUnreadable {
+        speakers = try await reader.list(
+          DaemonSet.self, in: defaultNamespace, options: options, reportsFailure: false)
+      }
+      found.formUnion(speakers.items.compactMap(\.metadata.namespace))
+    }
+    return found
+  }
+}
+
+extension ClusterReader {
+  /// Lists the BGP session states. All namespaces are tried first, because frr-k8s may run in a separate namespace.
+  package func sessions(in namespace: String) async throws -> ReadResult<[BGPSessionState]> {
+    let all = try await list(BGPSessionState.self, reportsFailure: false)
+    return all.isUnreadable ? try await list(BGPSessionState.self, in: namespace) : all
+  }
+
+  /// Returns the components in a namespace, or nil if neither Deployments nor DaemonSets can be read.
+  package func components(in namespace: String) async throws -> InstalledComponents? {
+    async let deployments = list(Deployment.self, in: namespace)
+    async let daemonSets = list(DaemonSet.self, in: namespace)
+    let (controllers, speakers) = try await (deployments, daemonSets)
+    guard !controllers.isUnreadable || !speakers.isUnreadable else { return nil }
+    return InstalledComponents(deployments: controllers.value, daemonSets: speakers.value)
+  }
+}

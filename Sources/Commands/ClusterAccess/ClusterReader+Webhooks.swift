@@ -1,0 +1,148 @@
+import Announcement
+import ClusterModel
+import KubernetesAPI
+import KubernetesClient
+import MetalLBAPI
+
+extension ClusterReader {
+  static let webhookConfigurationKind = ResourceKind(
+    group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingWebhookConfiguration",
+    plural: "validatingwebhookconfigurations", isNamespaced: false)
+
+  /// Returns the MetalLB and frr-k8s webhooks that have no ready endpoints or that the API server cannot reach.
+  ///
+  /// - Parameter namespace: The namespace for the dry runs that test reachability, or nil to skip them.
+  func unavailableWebhooks(probingIn namespace: String?) async throws
+    -> [UnavailableWebhook]
+  {
+    var found: [NamespacedName: UnavailableWebhook] = [:]
+    // The kind of pool whose creation each Service validates.
+    var probes: [NamespacedName: ResourceKind] = [:]
+    let registrations = try await read(Self.webhookConfigurationKind, in: nil) {
+      try await client.list(Self.webhookConfigurationKind).items
+    }
+    for registration in registrations.value ?? [] {
+      for webhook in registration["webhooks"]?.arrayValue ?? [] {
+        guard let service = webhook["clientConfig"]?.webhookService else { continue }
+        if let kind = [IPAddressPool.resource, AddressPool.resource].first(
+          where: webhook.validatesCreation)
+        {
+          probes[service] = kind
+          if found[service] == nil { found[service] = UnavailableWebhook(service: service) }
+        }
+        // If the field is absent, the policy is Fail.
+        guard webhook["failurePolicy"] != "Ignore" else { continue }
+        let kinds = (webhook["rules"]?.arrayValue ?? []).filter(\.matchesMetalLBGroup).flatMap {
+          rule in
+          (rule["resources"]?.arrayValue ?? []).compactMap(\.stringValue)
+        }
+        guard !kinds.isEmpty else { continue }
+        found[service, default: UnavailableWebhook(service: service)].rejectedKinds += kinds
+      }
+    }
+    let crdKind = CustomResourceDefinitions.resource
+    for name in WebhookServerNames.controller.convertedCRDs {
+      let definition = try await read(crdKind, in: nil, reportsFailure: false) {
+        try await client.get(crdKind, name)
+      }
+      let conversion = definition.value?[path: ["spec", "conversion"]]
+      guard conversion?["strategy"] == "Webhook",
+        let service = conversion?[path: ["webhook", "clientConfig"]]?.webhookService
+      else { continue }
+      found[service, default: UnavailableWebhook(service: service)].unconvertibleKinds.append(
+        String(name.prefix { $0 != "." }))
+    }
+    return try await withThrowingTaskGroup(of: UnavailableWebhook?.self) { group in
+      for webhook in found.values {
+        let kind = webhook.service.namespace == namespace ? probes[webhook.service] : nil
+        group.addTask { try await self.check(webhook, probing: kind) }
+      }
+      var unavailable: [UnavailableWebhook] = []
+      for try await case let webhook? in group { unavailable.append(webhook) }
+      return unavailable.sorted { $0.service < $1.service }
+    }
+  }
+
+  /// Returns the webhook with details about its failure, or nil if no failure was found.
+  private func check(_ webhook: UnavailableWebhook, probing kind: ResourceKind?) async throws
+    -> UnavailableWebhook?
+  {
+    var webhook = webhook
+    if try await endpointSlices(of: webhook.service).map({ UsableEndpoints($0).hasAny }) != false {
+      guard let kind, try await isWebhookUnreachable(for: kind, in: webhook.service.namespace)
+      else { return nil }
+      webhook.isUnreachable = true
+    }
+    return try await addingDeploymentDetails(to: webhook)
+  }
+
+  /// Creates an invalid pool as a dry run. The API server gives no sign when it skips a webhook that it cannot reach,
+  /// except that it accepts such a pool.
+  private func isWebhookUnreachable(for kind: ResourceKind, in namespace: String) async throws
+    -> Bool
+  {
+    var pool: JSONValue = [
+      "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
+      "metadata": ["name": "metallb-webhook-probe", "namespace": .string(namespace)],
+      "spec": ["addresses": ["not-an-address"]],
+    ]
+    if kind == AddressPool.resource { pool[path: ["spec", "protocol"]] = "layer2" }
+    do {
+      _ = try await client.create(pool, kind, options: WriteOptions(dryRun: true))
+      return true
+    } catch let error as KubernetesError where !error.affectsAllRequests {
+      if error.serverMessage.reportsUnreachableWebhook { return true }
+      if !error.serverMessage.isWebhookDenial(from: metalLBGroup) {
+        updateReadIssues {
+          $0.webhookProbeFailure = error.isRBACDenied ? .forbidden : .failed(reason: error.summary)
+        }
+      }
+      return false
+    }
+  }
+
+  private func addingDeploymentDetails(to webhook: UnavailableWebhook) async throws
+    -> UnavailableWebhook
+  {
+    var webhook = webhook
+    webhook.rejectedKinds = Set(webhook.rejectedKinds).sorted()
+    let namespace = webhook.service.namespace
+    let service =
+      try await find(
+        Service.self, webhook.service.name, in: namespace, reportsFailure: false
+      ).value ?? nil
+    guard let selector = service?.spec?.selector, !selector.isEmpty else { return webhook }
+    let deployments = try await list(Deployment.self, in: namespace, reportsFailure: false).items
+    let deployment = deployments.first { deployment in
+      let labels = deployment.spec?.template.metadata.labels ?? [:]
+      return selector.allSatisfy { labels[$0.key] == $0.value }
+    }
+    webhook.deployment = deployment?.metadata.name
+    webhook.replicas = deployment.map { $0.spec?.replicas ?? 1 }
+    return webhook
+  }
+}
+
+extension JSONValue {
+  /// The Service in a webhook's `clientConfig`, or nil if it specifies a URL instead.
+  var webhookService: NamespacedName? {
+    guard let name = self[path: ["service", "name"]]?.stringValue else { return nil }
+    return NamespacedName(
+      namespace: self[path: ["service", "namespace"]]?.stringValue ?? "", name: name)
+  }
+
+  /// Returns whether a webhook is called when an object of a MetalLB kind is created.
+  fileprivate func validatesCreation(of kind: ResourceKind) -> Bool {
+    (self["rules"]?.arrayValue ?? []).contains { rule in
+      rule.matchesMetalLBGroup && rule["operations"]?.arrayValue?.contains("CREATE") == true
+        && rule["resources"]?.arrayValue?.contains(.string(kind.plural)) == true
+    }
+  }
+
+  /// Whether a webhook rule lists a MetalLB or frr-k8s API group.
+  fileprivate var matchesMetalLBGroup: Bool {
+    (self["apiGroups"]?.arrayValue ?? []).contains { group in
+      group.stringValue.map { $0 == metalLBGroup || $0.hasSuffix(".\(metalLBGroup)") } ?? false
+    }
+  }
+}

@@ -1,0 +1,46 @@
+/// The files of a support bundle, subject to a total size limit.
+package struct SupportBundle: Sendable {
+  /// A file in the archive.
+  package struct File: Sendable, Hashable {
+    package var path: String
+    package var text: String
+  }
+
+  package private(set) var files: [File] = []
+  /// The files that were truncated or omitted, with the reason.
+  private(set) var omissions: [String] = []
+  /// The number of bytes that can still be added.
+  private(set) var remainingBytes: Int
+
+  package init(sizeLimit: Int) { remainingBytes = sizeLimit }
+
+  /// Adds a file. If the file is too long, only its end is kept.
+  ///
+  /// - Parameter maximumSize: The size limit for this file in bytes, or nil to allow all remaining space.
+  package mutating func add(_ text: String, path: String, maximumSize: Int? = nil) {
+    let limit = min(remainingBytes, maximumSize ?? remainingBytes)
+    guard !text.isEmpty else { return }
+    guard limit > 0 else {
+      omissions.append("\(path): omitted because the size limit was reached")
+      return
+    }
+    var text = text
+    let size = text.utf8.count
+    if size > limit {
+      let tail = text.utf8.suffix(limit)
+      // Truncate at a line boundary, which is also a character boundary.
+      let start = tail.firstIndex(of: UInt8(ascii: "\n")).map { tail.index(after: $0) }
+      text = String(decoding: tail[(start ?? tail.endIndex)...], as: UTF8.self)
+      omissions.append("\(path): truncated to the last \(text.utf8.count) of \(size) bytes")
+    }
+    remainingBytes -= text.utf8.count
+    files.append(File(path: path, text: text))
+  }
+
+  /// Adds a file that lists the omitted content. This file does not count toward the size limit.
+  mutating func addOmissionsFile(including others: [String]) {
+    let lines = others + omissions
+    guard !lines.isEmpty else { return }
+    files.append(File(path: "missing.txt", text: lines.map { "\($0)\n" }.joined()))
+  }
+}

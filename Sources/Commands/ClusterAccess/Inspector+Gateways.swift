@@ -1,0 +1,45 @@
+import ClusterConfiguration
+import ClusterModel
+import Diagnosis
+package import KubernetesAPI
+import KubernetesClient
+
+extension Inspector {
+  /// Explains each Service of a Gateway, and checks the addresses that the Gateway requests.
+  ///
+  /// - Throws: `InspectionError` if there is no such Gateway, or if it has no Service.
+  package func explain(gateway name: NamespacedName) async throws -> [Explanation] {
+    let gateway: GatewayChecker
+    do {
+      gateway = GatewayChecker(
+        name,
+        try await client.get(GatewayChecker.resource, name.name, namespace: name.namespace))
+    } catch let error as KubernetesError where error.isNotFound {
+      throw InspectionError(
+        "Gateway \"\(name.name)\" not found in namespace \(name.namespace); for a Service in the namespace \"gateway\", use svc/NAME -n gateway"
+      )
+    }
+    var services: [Service] = []
+    for (namespace, labels) in gateway.serviceSelectors where services.isEmpty {
+      do {
+        services = try await client.list(
+          Service.self, namespace: namespace, options: ListOptions(labelSelector: labels)
+        ).items
+      } catch let error as KubernetesError where error.isForbidden && namespace == nil {
+        continue
+      }
+    }
+    // Some implementations also create internal Services with the same labels.
+    let loadBalancers = services.filter { $0.spec?.type == .loadBalancer }
+    guard !services.isEmpty else {
+      throw InspectionError(
+        "no readable Service is labeled as belonging to Gateway \(name); check the Gateway's status with: \(commands.kubectl("describe gateways.\(GatewayChecker.resource.group) \(name.name)", in: name.namespace))"
+      )
+    }
+    var explanations: [Explanation] = []
+    for service in loadBalancers.isEmpty ? services : loadBalancers {
+      explanations.append(try await explain(service.namespacedName, gateway: gateway))
+    }
+    return explanations
+  }
+}

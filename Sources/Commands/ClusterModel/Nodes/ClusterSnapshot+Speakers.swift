@@ -1,0 +1,97 @@
+package import Announcement
+package import KubernetesAPI
+import Membership
+import MetalLBAPI
+
+/// The state of a node's speaker Pod.
+package enum SpeakerState: Sendable, Hashable {
+  case ready
+  case notReady(String)
+  case missing
+  /// The Pods could not be read.
+  case unknown
+
+}
+
+extension ClusterSnapshot {
+  /// The time that a newly ready speaker has to join the other speakers and write its status objects.
+  private static let joinGracePeriod = Duration.seconds(10)
+
+  /// The ready nodes whose speaker is restarting or has just started. Such a node normally still receives traffic,
+  /// although its status objects may have been deleted with the previous Pod.
+  package var restartingSpeakerNodes: Set<String> {
+    let restarting = (speakers ?? []).filter { pod in
+      let limit = pod.isReady ? Self.joinGracePeriod : OwnershipTiming.restartTimeout
+      let hasJustChanged = pod.readinessTransitionTime.map { now.duration(since: $0) < limit }
+      return hasJustChanged == true || pod.isStartingOrStopping(now: now)
+    }
+    let readyNodes = (nodes ?? []).filter(\.isReady).map(\.metadata.name)
+    return Set(restarting.compactMap(\.daemonNode)).intersection(readyNodes)
+  }
+
+  /// The reason why no speaker in the cluster can be queried.
+  package var reasonForNoQueries: ProbeReport.QueryFailure {
+    switch configurationStates {
+    case .forbidden: .forbidden
+    case .failed(let reason):
+      .undelivered("failed to list \(ConfigurationState.resource.plural): \(reason)")
+    case .notServed: .upstream
+    // Without permission to read the Pods, it is unknown whether the speakers are upstream speakers.
+    case .found: distribution == .upstream ? .upstream : .noSpeaker
+    }
+  }
+
+  /// Whether connection handover is enabled in the MetalLB resource. For installations without the operator, the
+  /// setting is read from the speaker Pods.
+  package var hasConnectionHandover: Bool {
+    if let metalLB { return metalLB.spec?.extensions?.hasConnectionHandover == true }
+    let variables = (speakers ?? []).flatMap { $0.spec?.containers ?? [] }.flatMap { $0.env ?? [] }
+    return variables.contains {
+      $0.name == ExtensionVariable.connectionHandover && $0.value == FeatureState.enabled.rawValue
+    }
+  }
+
+  /// The nodes without a speaker Pod, sorted by name. Empty if the Pods cannot be read.
+  package var nodesWithoutSpeakerPod: [Node] {
+    guard let speakers else { return [] }
+    let covered = Set(speakers.compactMap(\.spec?.nodeName))
+    return knownNodes.filter { !covered.contains($0.metadata.name) }
+  }
+
+  /// Returns the state of the newest speaker Pod on a node.
+  package func speakerState(on node: String) -> SpeakerState {
+    guard canReadPods else { return .unknown }
+    guard let pod = speaker(on: node) else { return .missing }
+    return pod.isReady ? .ready : .notReady(pod.notReadyReason)
+  }
+
+  /// Returns whether a session's speaker knows only which routes it has configured, and not which ones were sent.
+  package func knowsOnlyConfiguredRoutes(of session: SessionReport.Session) -> Bool {
+    if let state = session.reportedState, state.routeCount != nil { return state.sent == nil }
+    return speaker(on: session.node)?.spec?.bgpType == "frr-k8s"
+  }
+
+  /// Whether the DaemonSet has too few Pods, as it briefly does between deleting a Pod and creating the next.
+  package var lacksSpeakerPods: Bool {
+    guard let speakers, let daemonSet = components?[.speaker] else { return false }
+    return speakers.count < daemonSet.desiredCount
+  }
+
+  /// The view that the speakers would have if all of their Pods were ready.
+  package var viewWithAllSpeakers: ClusterView {
+    var view = view
+    for node in (speakers ?? []).compactMap(\.daemonNode) {
+      view.nodes[node]?.speaker = .running
+    }
+    return view
+  }
+
+  /// Returns the nodes that may announce a Service over any protocol.
+  package func candidates(
+    for service: Service, endpoints: UsableEndpoints?, in view: ClusterView
+  ) -> Set<String> {
+    let layer2 = (try? eligibility(of: service, endpoints: endpoints, in: view))?.order ?? []
+    return Set(layer2).union(
+      BGPEligibility(of: service, endpoints, in: self, view).peersByNode.keys)
+  }
+}

@@ -1,0 +1,136 @@
+import ClusterConfiguration
+package import KubernetesAPI
+package import MetalLBAPI
+import NetworkAddresses
+
+/// The expected BGP sessions between nodes and routers, with their current states.
+package struct SessionReport: Sendable {
+  /// The reason why there is no session to show.
+  package enum EmptyReason: Sendable, Hashable {
+    case noPeer
+    /// The user lacks permission to read BGPPeers, so it is unknown whether any exist.
+    case unreadable(ResourceKind)
+    /// No peer selects a node that runs a speaker, or no session matches the filter.
+    case notSelected
+  }
+
+  /// The sessions, sorted by node and then by peer.
+  package private(set) var sessions: [Session] = []
+  /// The reason the report is empty, or nil if it contains sessions.
+  package private(set) var emptyReason: EmptyReason?
+  /// The peers that select no node with a speaker. Empty if there are no sessions at all.
+  package private(set) var peersWithoutSessions: [String] = []
+  /// The nodes that a peer's node selectors exclude, each paired with that peer.
+  package private(set) var unselectedNodes: [(node: String, peer: String)] = []
+  /// The validation errors, keyed by BGPPeer name.
+  package private(set) var invalidPeerErrors: [String: String] = [:]
+  /// Whether the filter names a node that no peer selects.
+  package private(set) var filterMatchesNodeWithoutPeers = false
+  /// Whether any source reports session states. Upstream's native and FRR modes do not.
+  package let hasSessionState: Bool
+  private let nodeNames: [String]
+  private let peerNames: [String]
+
+  /// - Parameters:
+  ///   - responses: The session state reported by each speaker, keyed by node name.
+  ///   - queryFailures: The failed speaker queries, keyed by node name.
+  package init(
+    _ cluster: ClusterSnapshot, responses: [String: SpeakerResponse] = [:],
+    queryFailures: [String: ProbeReport.QueryFailure] = [:]
+  ) {
+    let states = Dictionary(grouping: cluster.bgpSessionStates.items, by: \.status?.node)
+    nodeNames = cluster.knownNodes.map(\.metadata.name).sorted()
+    peerNames = cluster.configuration.peers.map(\.name).sorted()
+    let advertisements = cluster.configuration.pools.flatMap(\.bgpAdvertisements)
+    hasSessionState = !states.isEmpty || responses.values.contains { $0.peers != nil }
+    for problem in cluster.invalidPeers {
+      invalidPeerErrors[problem.object.reference.name ?? ""] = "\(problem)"
+    }
+    let health = cluster.nodeHealth
+    let errors = cluster.speakerErrors
+    for node in cluster.knownNodes
+    where cluster.speakers == nil || cluster.speaker(on: node.metadata.name) != nil {
+      let name = node.metadata.name
+      let staleReason: String? =
+        if [.down, .unconfirmed].contains(health[name]) {
+          "the node is not ready"
+        } else if node.isReady, let pod = cluster.speaker(on: name), !pod.isReady {
+          "the speaker is not ready\(pod.notReadyReasonSuffix)"
+        } else {
+          queryFailures[name].map { "cannot query the speaker: \($0.text)" }
+        }
+      for peer in cluster.configuration.peers {
+        guard peer.selectsNode(labels: node.metadata.labels) else {
+          unselectedNodes.append((name, peer.name))
+          continue
+        }
+        sessions.append(
+          Session(
+            peer, on: node, status: states[name]?.first { $0.matches(peer, node: name) }?.status,
+            response: responses[name]?.peers?.first { $0.peer == peer.name },
+            staleReason: staleReason,
+            rejection: errors[name]?.first { $0.rejects(peer.source) }?.message,
+            advertisements: advertisements, now: cluster.now))
+      }
+    }
+    guard sessions.isEmpty else {
+      peersWithoutSessions = Set(peerNames).subtracting(sessions.map(\.peer)).sorted()
+      return
+    }
+    emptyReason =
+      if !cluster.canRead(BGPPeer.resource) {
+        .unreadable(BGPPeer.resource)
+      } else if peerNames.isEmpty {
+        .noPeer
+      } else if cluster.nodes == nil {
+        .unreadable(Node.resource)
+      } else {
+        .notSelected
+      }
+  }
+
+  /// Keeps only the sessions that match a node name, a peer name or a router address.
+  ///
+  /// - Throws: ``InspectionError`` if no readable object has this name.
+  package mutating func filter(matching name: String) throws(InspectionError) {
+    if case .unreadable = emptyReason { return }
+    let addresses = Set(sessions.map(\.address)).sorted()
+    guard (nodeNames + peerNames + addresses).contains(name) || invalidPeerErrors[name] != nil
+    else {
+      let all = (peerNames + nodeNames).formattedList()
+      throw InspectionError(
+        "no node, BGPPeer or router address matches \"\(name)\""
+          + (all.isEmpty ? "" : "; available: \(all)"))
+    }
+    sessions.removeAll { ![$0.node, $0.peer, $0.address].contains(name) }
+    unselectedNodes.removeAll { ![$0.node, $0.peer].contains(name) }
+    peersWithoutSessions.removeAll { $0 != name }
+    invalidPeerErrors = invalidPeerErrors.filter { $0.key == name }
+    filterMatchesNodeWithoutPeers = sessions.isEmpty && nodeNames.contains(name)
+    if sessions.isEmpty, emptyReason == nil { emptyReason = .notSelected }
+  }
+
+  /// The peers whose session is down, keyed by node name.
+  var downPeersByNode: [String: Set<String>] {
+    Dictionary(grouping: sessions.filter(\.isDown), by: \.node)
+      .mapValues { Set($0.map(\.peer)) }
+  }
+
+}
+
+extension BGPSessionState {
+  /// Returns whether this object describes the node's session with the peer. frr-k8s identifies a peer by its address,
+  /// with dashes instead of colons in IPv6 addresses.
+  fileprivate func matches(_ peer: ConfiguredPeer, node: String) -> Bool {
+    guard status?.node == node, (status?.vrf ?? "") == peer.vrf, let name = status?.peer else {
+      return false
+    }
+    if name == peer.name { return true }
+    switch peer.endpoint {
+    case .interface(let interface): return name == interface
+    case .address(let address):
+      let text = String(name.map { $0 == "-" ? ":" : $0 })
+      return (IPAddress(name) ?? IPAddress(text)) == address
+    }
+  }
+}

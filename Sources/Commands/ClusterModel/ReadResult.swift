@@ -1,0 +1,65 @@
+/// The result of reading the objects of one kind.
+package enum ReadResult<Value: Sendable>: Sendable {
+  case found(Value)
+  /// The server does not serve the kind, as in older or upstream installations.
+  case notServed
+  /// The user is not allowed to read the kind.
+  case forbidden
+  /// The request timed out or failed.
+  case failed(reason: String)
+
+  package var value: Value? { if case .found(let value) = self { value } else { nil } }
+  package var isUnreadable: Bool {
+    switch self {
+    case .found, .notServed: false
+    case .forbidden, .failed: true
+    }
+  }
+}
+
+extension ReadResult where Value: RangeReplaceableCollection {
+  /// The objects, or an empty collection if they could not be read.
+  package var items: Value { value ?? Value() }
+}
+
+/// The reason why objects could not be read, as shown in messages.
+package enum ReadFailure: Sendable, Hashable {
+  case forbidden
+  case failed(reason: String)
+
+  package var text: String {
+    switch self {
+    case .forbidden: "permission denied"
+    case .failed(let reason): reason
+    }
+  }
+
+  /// Returns the message for objects that could not be read, such as `cannot read nodes: permission denied`.
+  package func message(_ objects: String) -> String { "cannot read \(objects): \(text)" }
+}
+
+/// The read and query failures to list at the end of a command's output.
+package struct ReadIssues: Sendable, Hashable {
+  /// The forbidden kinds, for example `nodes` or `ipaddresspools in metallb-system`.
+  package var forbiddenResources: Set<String> = []
+  /// Descriptions of failed API requests and speaker queries, including the reason for each failure.
+  package var failedRequests: Set<String> = []
+  /// The namespace where RBAC denied a speaker query, or nil if no query was denied.
+  package var forbiddenQueryNamespace: String?
+  /// The reason why the webhooks could not be tested with a dry run, or nil if they were tested or are not registered.
+  package var webhookProbeFailure: ReadFailure?
+  /// The namespaces of other MetalLB installations.
+  package var otherInstallations: [String] = []
+  /// The user's name, for the suggested role binding. Nil if no request was forbidden or the server does not report
+  /// the name.
+  package var user: String?
+
+  package init() {}
+}
+
+/// An error such as a missing object or an unreachable server. The command exits with a one-line message.
+package struct InspectionError: Error, Hashable, CustomStringConvertible {
+  package var description: String
+
+  package init(_ description: String) { self.description = description }
+}

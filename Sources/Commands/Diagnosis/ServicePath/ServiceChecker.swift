@@ -1,0 +1,117 @@
+import ClusterConfiguration
+import ClusterModel
+import KubernetesAPI
+import NetworkAddresses
+
+/// Runs the checks that make up a ``ServiceExplanation``.
+struct ServiceChecker {
+  let service: ServiceObjects
+  let cluster: ClusterSnapshot
+  let addressChecker: AddressChecker
+  let probeReport: ProbeReport
+  let commands: CommandBuilder
+  var nodeOutcomes: [(name: String, outcome: String)] = []
+  var sessions: [SessionReport.Session] = []
+  var isConverging = false
+
+  var formattedAddresses: String { addressChecker.addresses.map(\.description).formattedList() }
+  var namespace: String { service.name.namespace }
+
+  /// The L2Advertisements that select both the Service and its pool.
+  var l2Advertisements: [ConfiguredL2Advertisement] {
+    addressChecker.pool?.l2Advertisements(selecting: service.service) ?? []
+  }
+
+  var rules: ClusterRules { ClusterRules(cluster: cluster, commands: commands) }
+
+  /// Returns the findings of `status` that belong to a step and affect something on the Service's path.
+  func clusterFindings(at step: Finding.Step, about path: [FindingSubject]) -> [Finding] {
+    rules.findings().filter { $0.step == step && $0.affects.contains(where: path.contains) }
+  }
+
+  /// Reports that a step cannot be checked because the given resource kinds are unreadable.
+  func readFailureCheck(_ step: Finding.Step, _ objects: String, _ kinds: ResourceKind...)
+    -> Finding
+  {
+    Finding(at: step, .unknown, .unreadable, cluster.readFailureMessage(objects, kinds))
+  }
+
+  /// Runs the checks that do not depend on any node, from the class to the advertisements.
+  func nodeIndependentChecks() -> [Finding] {
+    var checks = [classCheck()]
+    guard checks[0].state != .failed else { return checks }
+    if let check = installationCheck() { return [check] }
+    checks += annotationChecks()
+    guard !checks.contains(where: { $0.state == .failed }) else { return checks }
+    if let check = unmanagedAddressCheck() { checks.append(check) }
+    checks.append(addressChecker.check(commands: commands, events: service.events))
+    guard !addressChecker.addresses.isEmpty else { return checks }
+    checks += poolChecks() + addressChecker.externalIPChecks(commands: commands)
+    let endpoints = endpointsCheck()
+    checks.append(endpoints)
+    let hasEndpoints = [.ok, .warning].contains(endpoints.state)
+    if hasEndpoints, let check = portCheck() { checks.append(check) }
+    return checks + [advertisementCheck()]
+  }
+
+  mutating func run() -> [Finding] {
+    var checks = nodeIndependentChecks()
+    guard checks[0].state != .failed, !addressChecker.addresses.isEmpty else { return checks }
+    guard !checks.contains(where: { $0.state == .failed }) else {
+      return checks + [Finding(at: .owner, .skipped, "")] + localConnectionChecks(after: checks)
+    }
+    let isExternal = checks.contains { $0.reason == .announcedExternally }
+    if !isExternal { checks += networkChecks() }
+    let skipsFeatures = isExternal || checks.contains { $0.state == .failed }
+    checks += localConnectionChecks(after: checks)
+    if !checks.contains(where: \.affectsResult), let check = unverifiedPortsCheck() {
+      checks.append(check)
+    }
+    guard !skipsFeatures else { return checks }
+    return checks + [handoverCheck(), pingCheck()].compactMap(\.self)
+  }
+
+  private mutating func networkChecks() -> [Finding] {
+    let mayUseLayer2 = addressChecker.pool == nil || !l2Advertisements.isEmpty
+    var checks: [Finding] = []
+    if mayUseLayer2 { checks += layer2Checks() }
+    checks += bgpChecks()
+    checks = addingSpeakerCheck(to: checks)
+    // In an address conflict, the connection may have reached the other host.
+    checks = checks.map { $0.reason == .otherHost ? $0 : weighed($0) }
+    // The nodes' observations explain a failed connection, so they replace that check.
+    let connections = checks.filter { $0.step == .connection }
+    checks.removeAll { $0.step == .connection }
+    if !checks.contains(where: { $0.state == .failed }) {
+      checks += pathChecks(nodesFailed: connections.contains { $0.headline != nil })
+    }
+    if !checks.contains(where: { $0.state == .failed }) { checks += connections }
+    let index = checks.firstIndex { [.neighborResolution, .forwarding].contains($0.step) }
+    let proxy = [proxyNameCheck(probes: checks), sourceRangesCheck()].compactMap(\.self)
+    checks.insert(contentsOf: proxy, at: index ?? checks.endIndex)
+    return checks
+  }
+
+  private mutating func layer2Checks() -> [Finding] {
+    let (nodes, eligibility) = checkEligibleNodes()
+    guard nodes.state != .failed else { return [nodes, Finding(at: .owner, .skipped, "")] }
+    let owners = cluster.owners(of: service)
+    let owner = checkOwner(owners, eligibility: eligibility)
+    guard owner.state != .failed else { return [nodes, owner] }
+    let moved = owners.previousOwner.map { Finding(at: .moved, .ok, $0.text(now: cluster.now)) }
+    let checks =
+      [nodes, owner]
+      + [
+        moved, interfaceCheck(owners: owners), proxyCheck(owners: owners),
+        trafficCheck(ingressNodes: owners.nodes.map(\.name)),
+      ].compactMap(\.self)
+    guard !checks.contains(where: { $0.state == .failed }) else { return checks }
+    let probes = probeChecks(owners: owners)
+    // The status objects lag behind a move. Until they catch up, both nodes may reply, or the new owner may be asked
+    // to probe itself, and get no reply.
+    isConverging =
+      isConverging
+      || probes.contains { [.multipleResponders, .noNeighborReply].contains($0.reason) }
+    return checks + probes
+  }
+}

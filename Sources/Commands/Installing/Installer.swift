@@ -1,0 +1,247 @@
+import ClusterAccess
+import ClusterConfiguration
+import ClusterModel
+package import Diagnosis
+package import KubernetesAPI
+package import KubernetesClient
+import MetalLBAPI
+import OperatorRendering
+package import Reports
+
+/// Installs and removes the objects of the manifest, and reports each step.
+package struct Installer: Sendable {
+  /// The error that ends a command after a failed check, a timeout or a declined confirmation. The reason has already
+  /// been written.
+  package struct Stopped: Error {}
+
+  /// The field manager of `kubectl apply --server-side`. With any other name, a later upgrade with kubectl would fail
+  /// with conflicts.
+  static let fieldManager = "kubectl"
+  private static let statefulSets = ResourceKind(
+    group: "apps", version: "v1", kind: "StatefulSet", plural: "statefulsets")
+  private static let cronJobs = ResourceKind(
+    group: "batch", version: "v1", kind: "CronJob", plural: "cronjobs")
+  private static let pollInterval = Duration.milliseconds(500)
+  /// The time between two searches for the cause of a delay.
+  private static let diagnosisInterval = Duration.seconds(15)
+
+  package let client: APIClient
+  package let commands: CommandBuilder
+  let style: TerminalStyle
+  package let write: @Sendable (String) -> Void
+  private let specifiedNamespace: String?
+  private let timeout: Duration
+
+  /// - Parameters:
+  ///   - namespace: The MetalLB namespace that the user specified, or nil to detect it.
+  ///   - timeout: The maximum time to wait for each step.
+  ///   - write: A function that prints complete lines.
+  package init(
+    client: APIClient, commands: CommandBuilder, namespace: String?, timeout: Duration,
+    style: TerminalStyle, write: @escaping @Sendable (String) -> Void
+  ) {
+    self.client = client
+    self.commands = commands
+    self.specifiedNamespace = namespace
+    self.timeout = timeout
+    self.style = style
+    self.write = write
+  }
+
+  func reportSuccess(_ message: String) { write(Finding(.ok, message).text(style)) }
+
+  /// Writes the checks, and throws ``Stopped`` if one has failed.
+  func require(_ checks: [Finding]) throws {
+    for check in checks { write(check.text(style)) }
+    guard checks.contains(where: { $0.state == .failed }) else { return }
+    write("\nNothing was changed.\n")
+    throw Stopped()
+  }
+
+  /// Returns the kinds in the manifest, except for Namespaces and CRDs.
+  static func manifestKinds() throws -> [ResourceKind] {
+    var installation = Installation(
+      platform: .kubernetes, image: try ImageReference(Installation.defaultImage))
+    installation.createsNamespace = false
+    return Set(try installation.objects().map(\.resource)).sorted { $0.plural < $1.plural }
+  }
+
+  /// Asks the API server whether the user has the permissions in all namespaces.
+  func checkPermissions(_ kindsByVerb: KeyValuePairs<String, [ResourceKind]>) async throws
+    -> Finding
+  {
+    var denied: [String] = []
+    for (verb, kinds) in kindsByVerb {
+      for kind in kinds {
+        let attributes = ["verb": verb, "group": kind.group, "resource": kind.plural]
+        let review: JSONValue = ["spec": ["resourceAttributes": .strings(attributes)]]
+        let response = try await client.send(
+          APIRequest(.post, "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", json: review),
+          isIdempotent: true)
+        if response[path: ["status", "allowed"]] != true {
+          denied.append("\(verb) \(kind.plural)")
+        }
+      }
+    }
+    guard !denied.isEmpty else { return Finding(.ok, "you have the required permissions") }
+    return Finding(
+      .failed, "you lack these RBAC permissions: \(denied.formattedList())",
+      advice: [.nextStep("run this command as a user with the cluster-admin role")])
+  }
+
+  /// - Parameter findsDamage: Whether to also look for objects and CRDs that need a repair.
+  func readTarget(findsDamage: Bool) async throws -> InstallTarget {
+    let groups = try await client.getJSON("/apis")["groups"]?.arrayValue ?? []
+    let deployments = try await objects(Deployment.resource)
+    let daemonSets = try await objects(DaemonSet.resource)
+    let namespace = try await resolveNamespace(deployments: deployments)
+
+    var target = InstallTarget(
+      platform: Platform(apiGroups: groups.compactMap { $0["name"]?.stringValue }),
+      namespace: namespace, workloads: deployments + daemonSets)
+    target.nodes = try await client.list(Node.self).items
+    target.namespaceObject = try await client.find(Namespace.self, namespace)
+    target.metalLB = try await client.find(
+      MetalLB.self, MetalLB.singletonName, namespace: namespace)
+    for kind in [Self.statefulSets, Self.cronJobs] {
+      target.workloads += try await objects(kind, in: namespace)
+    }
+    let reader = ClusterReader(client: client)
+    let snapshot = try await Inspector(client: client, metalLBNamespace: namespace)
+      .readSnapshot(using: reader)
+    try snapshot.requireReadable(
+      IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource)
+    target.pools = snapshot.configuration.pools
+    target.l2Advertisements = snapshot.sources.l2Advertisements
+    target.loadBalancers = try await client.list(Service.self).items.filter {
+      $0.spec?.type == .loadBalancer
+    }
+    if findsDamage {
+      target.drift = try await reader.installationDrift(in: snapshot)
+      for name in InstalledCRD.names
+      where try await client.find(InstalledCRD.self, name)?.isOutdated == true {
+        target.outdatedCRDs.append(name)
+      }
+    }
+
+    target.platformInfo.version = KubernetesVersion(try await client.getJSON("/version"))
+    for node in target.nodes { target.platformInfo.add(node) }
+    for (kind, workloads) in [(Deployment.resource, deployments), (DaemonSet.resource, daemonSets)]
+    {
+      for workload in workloads {
+        target.platformInfo.add(workload: workload.value, kind, ownNamespace: namespace)
+      }
+    }
+    for key in PlatformInfo.configMaps {
+      if let found = try await client.find(ConfigMap.self, key.name, namespace: key.namespace) {
+        target.platformInfo.add(configMap: found)
+      }
+    }
+    return target
+  }
+
+  /// Returns the namespace that the user specified, or the namespace of a current or earlier installation.
+  private func resolveNamespace(deployments: [LiveObject]) async throws -> String {
+    let operatorNamespace = deployments.first(where: { MetalLBComponent($0.metadata) == .operator }
+    )?.metadata.namespace
+    if let namespace = specifiedNamespace ?? operatorNamespace { return namespace }
+    let binding = try await client.find(
+      ClusterRoleBinding.self, Installation.operatorRoleBindingName)
+    if let namespace = binding?.subjects?.first?.namespace { return namespace }
+    let pools = try await objects(IPAddressPool.resource) + objects(AddressPool.resource)
+    let namespaces = Set(pools.compactMap(\.metadata.namespace))
+    guard let namespace = namespaces.first, namespaces.count == 1 else {
+      return Installation.defaultNamespace
+    }
+    return namespace
+  }
+
+  /// Lists the objects of a kind. The list is empty if the cluster does not serve the kind.
+  package func objects(_ kind: ResourceKind, in namespace: String? = nil, selector: String? = nil)
+    async throws -> [LiveObject]
+  {
+    try await ignoringNotFound {
+      try await client.list(
+        kind, namespace: namespace, options: ListOptions(labelSelector: selector)
+      )
+      .items.map { try LiveObject($0) }
+    } ?? []
+  }
+
+  /// Returns the stored version of an object, or nil if it does not exist.
+  func find(_ object: RenderedObject) async throws -> JSONValue? {
+    try await ignoringNotFound {
+      try await client.get(object.resource, object.name.name, namespace: object.name.namespace)
+    }
+  }
+
+  func ignoringNotFound<Value>(_ request: () async throws -> Value) async throws -> Value? {
+    do {
+      return try await request()
+    } catch let error as KubernetesError where error.isNotFound {
+      return nil
+    }
+  }
+
+  /// Returns the report of `status`.
+  private func status(in namespace: String) async throws -> StatusReport {
+    try await Inspector(client: client, commands: commands, metalLBNamespace: namespace).status()
+  }
+
+  /// Returns the report of `status` once it has no failure, or after the time that a new installation needs to settle.
+  func settledStatus(in namespace: String) async throws -> StatusReport {
+    let deadline = ContinuousClock.now + min(timeout, Self.diagnosisInterval)
+    while true {
+      let report = try await status(in: namespace)
+      let isSettled = report.problems.allSatisfy {
+        $0.state != .failed || [.noPool, .noNode].contains($0.reason)
+      }
+      if isSettled && !report.isUpdating || ContinuousClock.now >= deadline { return report }
+      try await Task.sleep(for: .seconds(2))
+    }
+  }
+
+  /// Repeats `isDone` until it returns true, also after transient errors.
+  ///
+  /// - Parameter namespace: The namespace of the installation whose first problem is shown if the step takes long.
+  /// - Throws: ``Stopped`` after the timeout.
+  func wait(
+    for subject: String, diagnosing namespace: String? = nil, until isDone: () async throws -> Bool
+  ) async throws {
+    let start = ContinuousClock.now
+    var nextDiagnosis = start + Self.diagnosisInterval
+    var shownCause: Finding?
+    var hasShownSubject = false
+    while true {
+      var cause: Finding?
+      do {
+        if try await isDone() { return }
+      } catch let error as KubernetesError where error.isTransient {
+        cause = Finding(.warning, error.description)
+      }
+      if !hasShownSubject { write(style.faint("waiting   for \(subject)") + "\n") }
+      hasShownSubject = true
+
+      let hasTimedOut = ContinuousClock.now >= start + timeout
+      if hasTimedOut || ContinuousClock.now >= nextDiagnosis {
+        if cause == nil, let namespace,
+          let problem = try? await status(in: namespace).problems.first
+        {
+          cause = Finding(.warning, problem.message, advice: problem.advice)
+        }
+        // Compare the advice, because a message can contain the age of the problem.
+        if let cause, cause.advice != shownCause?.advice {
+          write(cause.text(style))
+          shownCause = cause
+        }
+        nextDiagnosis = .now + Self.diagnosisInterval
+      }
+      if hasTimedOut {
+        let message = "timed out waiting for \(subject); run this command again to continue"
+        write(Finding(.failed, message).text(style))
+        throw Stopped()
+      }
+      try await Task.sleep(for: Self.pollInterval)
+    }
+  }
+}

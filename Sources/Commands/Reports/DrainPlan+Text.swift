@@ -1,0 +1,82 @@
+package import ChangePlanning
+import ClusterModel
+package import KubernetesAPI
+
+extension DrainPlan {
+  /// Returns the output of `plan --drain`.
+  package func text(_ style: TerminalStyle) -> String {
+    switch heldConnections {
+    case .notCounted: movesText(style)
+    case .counted(let count):
+      movesText(style) + "Node \(node) holds \(count.counted("open connection")).\n"
+    case .unknown(let reason):
+      movesText(style) + style.paragraph("Cannot count the open connections on \(node): \(reason).")
+    }
+  }
+
+  private func movesText(_ style: TerminalStyle) -> String {
+    guard !rows.isEmpty || !undeterminedServices.isEmpty else {
+      return "Node \(node) does not announce any addresses.\n"
+    }
+    var text = rows.isEmpty ? "" : TextTable(rows).text(style)
+    if !undeterminedServices.isEmpty {
+      let names = undeterminedServices.sorted().map(\.description).formattedList()
+      text += style.paragraph("Cannot determine whether \(node) announces \(names).")
+    }
+    let movesOnShutdown = rows.contains { !$0.movesOnCordon && !$0.nextNodes.isEmpty }
+    if rows.contains(where: { !$0.nextNodes.isEmpty }) {
+      let outlook =
+        heldConnections == .notCounted
+        ? "may break" : "continue while the node runs, if connection handover covers their Service"
+      text += style.paragraph(
+        "When an address moves, new connections immediately use the next node. Open connections through \(node) \(outlook)."
+      )
+    }
+    if !isVerified, rows.contains(where: { !$0.nextNodes.isEmpty }) {
+      text += style.unverifiedPlanNote
+    }
+    if movesOnShutdown {
+      text += style.paragraph(
+        "To move addresses as soon as the node is cordoned, set spec.extensions.failover.drainOn to [Cordoned] in the MetalLB resource."
+      )
+    }
+    if isDisruptive {
+      text += style.paragraph(
+        "Some addresses have no other eligible node. They stay on \(node) and become unreachable when it shuts down."
+      )
+    }
+    return text
+  }
+
+  package var json: JSONValue {
+    [
+      "node": .string(node), "disruptive": .bool(isDisruptive), "moves": rows.json,
+      "verified": .bool(isVerified),
+      "heldConnections": heldConnections.count.map { .integer(Int64($0)) } ?? .null,
+    ]
+  }
+}
+
+extension TerminalStyle {
+  /// The note for a plan that was made without a speaker's view of the nodes.
+  var unverifiedPlanNote: String {
+    paragraph(
+      "This plan is unverified: no speaker reported the state of the nodes, so it assumes that every eligible node has the required interfaces."
+    )
+  }
+}
+
+extension DrainPlan.Row: ReportRow {
+  static let fields: [ReportField<Self>] = [
+    .init(column: "NAMESPACE", key: "namespace") { .text($0.service.namespace) },
+    .init(column: "SERVICE", key: "name") { .text($0.service.name) },
+    .init(column: "ADDRESS", key: "addresses") { .list($0.addresses) },
+    .init(column: "PROTOCOL", key: "protocol") { .text($0.announcementProtocol.rawValue) },
+    .init(column: "NEXT NODE", placeholder: "none") { .text($0.nextNodes.formattedList(limit: 3)) },
+    .init(key: "nextNodes") { .list($0.nextNodes) },
+    .init(column: "MOVES") {
+      .text($0.nextNodes.isEmpty ? "never" : $0.movesOnCordon ? "on cordon" : "on shutdown")
+    },
+    .init(key: "movesOnCordon") { .bool($0.movesOnCordon) },
+  ]
+}

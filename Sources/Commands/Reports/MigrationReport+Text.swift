@@ -1,0 +1,89 @@
+import Announcement
+package import ChangePlanning
+import ClusterModel
+package import KubernetesAPI
+import KubernetesYAML
+import MetalLBAPI
+import OperatorRendering
+import ServiceAssignment
+
+extension MigrationReport {
+  package func text(_ style: TerminalStyle) -> String {
+    let kept = serviceCount - unhandledServices.count - addressChanges.count { !$0.before.isEmpty }
+    var lines = [
+      "\(kept) of \(serviceCount.counted("Service")) would keep the same address.",
+      "\(announcedCount - moves.count) of \(announcedCount.counted("layer 2 Service")) would stay on the same node.",
+    ]
+    lines += addressChanges.map(\.description)
+    lines += unhandledServices.map {
+      "Service \($0) would no longer be handled, because its class differs from spec.loadBalancerClass"
+    }
+    lines += moves.map { move in
+      let what =
+        move.expectedNode.map { "would move from \(move.currentNode) to \($0)" }
+        ?? "is announced by \(move.currentNode), but would no longer be announced\(move.reason.map { ": \($0.message)" } ?? "")"
+      return "Service \(move.service) \(what)"
+    }
+    if !rejectionMessages.isEmpty {
+      lines.append(
+        "\(rejectionMessages.count.counted("object")) would be fully or partially rejected:")
+      lines += rejectionMessages.map { "  \($0)" }
+    }
+    if !prunedFields.isEmpty {
+      lines.append(
+        "\(prunedFields.count.counted("stored field")) would be pruned by this version's CRDs:")
+      lines += prunedFields.map { "  \($0)" }
+    }
+    if !lostSettings.isEmpty {
+      lines.append(
+        "\(lostSettings.count.counted("setting")) of the running workloads would be lost:")
+      lines += lostSettings.map { "  \($0)" }
+    }
+    if !brokenReferences.isEmpty {
+      lines.append("\(brokenReferences.count.counted("reference")) to MetalLB would stop working:")
+      lines += brokenReferences.map { "  \($0)" }
+    }
+    if !readFailures.isEmpty {
+      lines.append("Some objects were not checked for references to MetalLB:")
+      lines += readFailures.map { "  \($0)" }
+    }
+    let manifest = try? (suggestedValues ?? suggestedResource)?.yamlText()
+    if suggestedValues != nil {
+      lines.append("When you switch the chart, keep your values and add these:")
+    } else if manifest != nil {
+      lines.append("To keep the settings that have a field, use this resource:")
+    }
+    return lines.map { style.paragraph($0) }.joined() + (manifest.map { "---\n\($0)" } ?? "")
+  }
+
+  package var json: JSONValue {
+    [
+      "services": .integer(Int64(serviceCount)), "announced": .integer(Int64(announcedCount)),
+      "addressChanges": addressChanges.json, "rejections": .strings(rejectionMessages),
+      "unhandledServices": .strings(unhandledServices.map(\.description)),
+      "lostSettings": .strings(lostSettings.map(\.description)),
+      "brokenReferences": .strings(brokenReferences.map(\.description)),
+      "unreadable": .strings(readFailures),
+      "prunedFields": prunedFields.json,
+      "suggestedResource": suggestedResource ?? .null,
+      "suggestedValues": suggestedValues ?? .null,
+      "moves": .array(
+        moves.map { move in
+          [
+            "namespace": .string(move.service.namespace), "name": .string(move.service.name),
+            "currentNode": .string(move.currentNode),
+            "expectedNode": move.expectedNode.map { .string($0) } ?? .null,
+            "reason": move.reason.map { .string($0.reason) } ?? .null,
+          ]
+        }),
+    ]
+  }
+}
+
+extension PrunedField: ReportRow {
+  static let fields: [ReportField<Self>] = [
+    .init(key: "kind") { .text($0.kind) },
+    .init(key: "field") { .text($0.path) },
+    .init(key: "objects") { .list($0.objects) },
+  ]
+}

@@ -1,0 +1,38 @@
+package import ChangePlanning
+package import KubernetesAPI
+package import ServiceAssignment
+
+extension PlanReport {
+  /// Formats the plan as a table, followed by problems and warnings, one per line.
+  ///
+  /// - Parameter isWide: Whether to also show the pools.
+  package func text(_ style: TerminalStyle, isWide: Bool = false) -> String {
+    var text =
+      plan.changes.isEmpty
+      ? "No Service addresses would change.\n"
+      : TextTable(plan.changes, isWide ? .wide : .overview).text(style)
+    for problem in problems { text += style.paragraph("error: \(problem)") }
+    for warning in warnings { text += style.paragraph("warning: \(warning)") }
+    return text
+  }
+
+  package var json: JSONValue {
+    [
+      "disruptive": .bool(isDisruptive), "changes": plan.changes.json,
+      "problems": .strings(problems), "warnings": .strings(warnings),
+    ]
+  }
+}
+
+extension AssignmentPlan.Change: ReportRow {
+  static let fields: [ReportField<Self>] = [
+    .init(column: "NAMESPACE", key: "namespace") { .text($0.service.namespace) },
+    .init(column: "SERVICE", key: "name") { .text($0.service.name) },
+    .init(column: "CHANGE", key: "change") { .text($0.kind.rawValue) },
+    .init(column: "ADDRESS", key: "before") { .list($0.before) },
+    .init(column: "NEW ADDRESS", key: "after") { .list($0.after) },
+    .init(column: "POOL", key: "poolsBefore", minimumDetail: .wide) { .list($0.poolsBefore) },
+    .init(column: "NEW POOL", key: "poolsAfter", minimumDetail: .wide) { .list($0.poolsAfter) },
+    .init(column: "REASON", key: "message", placeholder: "") { .text($0.reason) },
+  ]
+}

@@ -1,0 +1,131 @@
+package import ClusterModel
+package import Diagnosis
+package import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+
+extension ServiceExplanation {
+  /// Formats the explanation as a headline followed by one line per check.
+  ///
+  /// - Parameter isWide: Whether to also show the details of passing checks, such as why a pool was skipped.
+  package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
+    var text = style.wrapped(headline(style)) + "\n\n"
+    let names = ([Finding.Step.connection.rawValue] + checks.map(\.label)).map(\.count).max() ?? 0
+    let states = checks.map(\.state.label.count).max() ?? 0
+    for check in checks {
+      let name = check.label.padded(to: names)
+      let state = check.state.text(style, width: states)
+      let message = style.wrapped(check.message, at: names + states + 4)
+      text += "\(name)  \(state)  \(message)".trimmingTrailingSpaces + "\n"
+      guard isWide || check.state != .ok else { continue }
+      let width = check.details.map(\.subject.count).max() ?? 0
+      for detail in check.details {
+        text +=
+          String(repeating: " ", count: names + 4) + detail.subject.padded(to: width)
+          + "  \(style.wrapped(detail.text, at: names + width + 6))\n"
+      }
+    }
+    // Remove the trailing spaces left behind when a whole message wraps to the next line.
+    if style.isTerminal { text = text.replacing(#/ +\n/#, with: "\n") }
+    // If a check failed, omit the advice for warnings, because the user could mistake that advice for the fix.
+    let failed = checks.filter(\.affectsResult)
+    var advice: [Advice] = []
+    for step in (failed.isEmpty ? checks : failed).flatMap(\.advice) where !advice.contains(step) {
+      advice.append(step)
+    }
+    return text + advice.text(style)
+  }
+
+  private func headline(_ style: TerminalStyle) -> String {
+    let list = addresses.map(\.description).joined(separator: ", ")
+    let subject = "Service \(service)" + (list.isEmpty ? "" : " (\(list))")
+    switch result {
+    case .works: return "\(subject) is working"
+    case .looksHealthy:
+      let gap = checks.first { $0.reason == .notProbed }?.message ?? "connectivity was not verified"
+      return "\(subject) looks correct, but \(gap)"
+    case .unclear:
+      return "\(subject) \(style.warning("could not be verified"))"
+        + (cause?.headline.map { ": \($0)" } ?? "")
+    case .broken:
+      return
+        "Service \(service) is \(style.error("not working")): \(cause?.headline ?? cause?.message ?? "")"
+    }
+  }
+
+  package var json: JSONValue {
+    [
+      "service": ["namespace": .string(service.namespace), "name": .string(service.name)],
+      "addresses": .strings(addresses.map(\.description)), "result": .string(result.rawValue),
+      "checks": checks.map(CheckRow.init).json,
+      "pools": .array(
+        poolOutcomes.map { ["name": .string($0.name), "reason": .string($0.outcome)] }),
+      "nodes": .array(
+        nodeOutcomes.map { ["name": .string($0.name), "reason": .string($0.outcome)] }),
+      "peers": sessions.json,
+    ]
+  }
+}
+
+extension CheckState {
+  /// The name in text output.
+  var label: String { self == .skipped ? "-" : rawValue }
+
+  /// Returns the state's name, padded with spaces and colored if the style supports color.
+  package func text(_ style: TerminalStyle, width: Int) -> String {
+    let space = String(repeating: " ", count: max(0, width - label.count))
+    let name =
+      switch self {
+      case .ok, .unknown: label
+      case .warning: style.warning(label)
+      case .failed: style.error(label)
+      case .skipped: style.faint(label)
+      }
+    return name + space
+  }
+}
+
+extension String {
+  func padded(to width: Int) -> String {
+    self + String(repeating: " ", count: Swift.max(0, width - count))
+  }
+
+  var trimmingTrailingSpaces: String {
+    var text = self
+    while text.last == " " { text.removeLast() }
+    return text
+  }
+}
+
+extension ReadIssues {
+  /// Formats the issues as a footer for a command's output.
+  package func text(commands: CommandBuilder, style: TerminalStyle = .plain) -> String {
+    var commands = commands
+    commands.user = user
+    var lines = failedRequests.sorted().map { style.paragraph("warning: failed to query \($0)") }
+      .joined()
+    if let failure = webhookProbeFailure {
+      lines += style.paragraph(
+        "note: webhook reachability not checked: cannot create a pool as a dry run (\(failure.text))"
+      )
+    }
+    if !otherInstallations.isEmpty {
+      lines += style.sentence(
+        "MetalLB is also installed in \(otherInstallations.formattedList()). To inspect another installation, run:",
+        followedBy: commands.metallb("status", metalLBNamespace: otherInstallations[0]))
+    }
+    if let namespace = forbiddenQueryNamespace {
+      lines += style.sentence(
+        "You do not have permission to query the speakers. An administrator can grant it with:",
+        followedBy: commands.grantRoleCommand("metallb-tools-probe", in: namespace))
+    }
+    if !forbiddenResources.isEmpty {
+      lines += style.sentence(
+        "You do not have permission to read \(forbiddenResources.sorted().joined(separator: ", ")). An administrator can grant it with:",
+        followedBy: commands.grantRoleCommand("metallb-tools-view"))
+    }
+    return lines
+  }
+
+  package var json: JSONValue { .strings(forbiddenResources.sorted() + failedRequests.sorted()) }
+}

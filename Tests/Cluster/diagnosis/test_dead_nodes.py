@@ -1,0 +1,35 @@
+"""The status objects of a node remain after it has failed. All commands must agree on whether it still announces."""
+
+import pytest
+
+from harness import faults
+from harness.api import condition
+from harness.oracle import eventually
+from harness.waiting import wait_until
+
+pytestmark = pytest.mark.release
+
+
+def test_only_live_nodes_count_as_announcers(lab, installation):
+    installation.serve(bgp_policy="Cluster")
+    cli = installation.cli
+
+    def check(*announcers):
+        [row] = cli.report("status services routed")
+        assert row["owners"] == list(announcers)
+        [peer] = [check for check in cli.report("explain routed")["checks"] if check["check"] == "peer"]
+        assert [node for node in lab.nodes if node in peer["message"]] == list(announcers)
+        sessions = cli.report("peers")["sessions"]
+        assert [session["node"] for session in sessions if session.get("state") == "Established"] == list(announcers)
+        [move] = [move for move in cli.report("plan --drain node-2")["moves"] if move["protocol"] == "bgp"]
+        assert [*move["nextNodes"], "node-2"] == list(announcers)
+
+    selectors = [{"matchLabels": {"kubernetes.io/hostname": node}} for node in ("node-1", "node-2")]
+    lab.api.patch("BGPPeer", "router", spec={"nodeSelectors": selectors})
+    with faults.paused(lab.processes("node-1", "kubelet")):
+        wait_until(lambda: condition(lab.api.get("Node", "node-1"), "Ready")["status"] != "True", "node-1 is not ready", 120)
+        with faults.isolated(lab, "node-1"):
+            eventually(lambda: check("node-2"), "no command counts the dead node")
+            assert "node-1" in [item["status"]["node"] for item in lab.api.list("ServiceBGPStatus")]
+            cli.expect("plan --drain node-2", "no other eligible node", status=2)
+        eventually(lambda: check("node-1", "node-2"), "all commands count a node that has only lost its kubelet")
