@@ -52,7 +52,9 @@ struct FRRMetricsCommand: AsyncParsableCommand {
   @Option(help: .kubeconfig)
   var kubeconfig: String?
 
-  @Option(help: .init("Path to vtysh.", valueName: "path", visibility: .hidden)) var vtysh = "vtysh"
+  @Option(
+    help: .init("Directory that contains FRR's sockets.", valueName: "path", visibility: .hidden))
+  var sockets = "/var/run/frr"
 
   @OptionGroup(visibility: .hidden) var ignoredFlags: IgnoredFlags
 
@@ -70,7 +72,7 @@ struct FRRMetricsCommand: AsyncParsableCommand {
     let logger = logLevel.startLogging(label: "frr-metrics")
     ignoredFlags.logWarnings(to: logger)
     let client = try makeClient(component: "frr-metrics", kubeconfig: kubeconfig)
-    let exporter = FRRExporter(shell: VTYShell(baseCommand: vtysh))
+    let exporter = FRRExporter(sockets: sockets)
     let selfSigned = SelfSignedCertificate(name: "metallb")
     let configured: CertificateSource =
       tlsCertFile.isEmpty
@@ -89,13 +91,13 @@ struct FRRMetricsCommand: AsyncParsableCommand {
       _ = try configured.load()
       return try await exporter.renderMetrics() + ProcessMetrics.render()
     }
-    endpoint.liveness = ("/livez", { try await Self.livenessFailure(of: exporter) })
+    endpoint.liveness = ("/livez", { await Self.livenessFailure(of: exporter) })
     try await runUntilSignaled([endpoint], gracePeriod: .seconds(2), logger: logger)
   }
 
   /// Returns a message that lists the daemons that are not running, or nil if all are running.
-  private static func livenessFailure(of exporter: FRRExporter) async throws -> String? {
-    let missing = try await exporter.missingDaemons()
-    return missing.isEmpty ? nil : "not running: \(missing.sorted().joined(separator: ", "))"
+  private static func livenessFailure(of exporter: FRRExporter) async -> String? {
+    let missing = await exporter.missingDaemons()
+    return missing.isEmpty ? nil : "not running: \(missing.joined(separator: ", "))"
   }
 }

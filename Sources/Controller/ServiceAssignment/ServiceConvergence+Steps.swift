@@ -425,6 +425,7 @@ extension ServiceConvergence {
     }
     pendingRequests[context.key] = nil
     records[context.key]?.withoutPoolsSince = nil
+    records[context.key]?.wasWithoutPools = false
     records[context.key]?.waitingSince = nil
     records[context.key]?.poolSelection = (
       context.service.metadata.labels, context.intent.annotations.pool

@@ -11,6 +11,8 @@ extension ServiceConvergence {
   private static let restoreQuietPeriod = Duration.seconds(10)
   /// The longest wait for a restore. It keeps a tenant from delaying other Services indefinitely.
   private static let maximumRestoreWait = Duration.seconds(300)
+  /// How long a Service keeps its addresses after the last pool is deleted.
+  private static let gracePeriodWithoutPools = Duration.seconds(30)
 
   /// Returns the reason why a Service has to wait before it gets addresses other than its previous ones, if any.
   ///
@@ -21,8 +23,9 @@ extension ServiceConvergence {
     _ families: FamilyRequirement, _ context: inout DecisionContext
   ) -> ServiceDecision.Failure? {
     let intent = context.intent
-    guard let now, let pool = intent.annotations.allocatedFromPool,
-      allocator.assignment(of: context.key) == nil, let record = records[context.key],
+    let pool = intent.annotations.allocatedFromPool
+    guard let now, allocator.assignment(of: context.key) == nil, let record = records[context.key],
+      pool != nil || record.wasWithoutPools,
       record.withoutPoolsSince != nil || context.statusView.addresses == .none,
       !intent.previousAddresses.isEmpty
     else { return nil }
@@ -30,10 +33,10 @@ extension ServiceConvergence {
     if isRestored, record.waitingSince == nil { lastRestoreActivity = now }
     guard intent.requestedAddresses == .success([]) else { return nil }
     let failure: ServiceDecision.Failure
-    if configuration.pool(named: pool) == nil, intent.requestedPool == nil,
+    if pool.flatMap({ configuration.pool(named: $0) }) == nil, intent.requestedPool == nil,
       intent.previousAddresses.allSatisfy({ allocator.pool(of: $0) == nil })
     {
-      failure = .waitingForPool(pool)
+      failure = pool.map { .waitingForPool($0) } ?? .waitingForRestore
     } else if isRestored, intent.externalAddresses.isEmpty,
       !allocator.canAllocatePreferredAddresses(for: intent.allocatorRequest(families))
     {
@@ -66,13 +69,15 @@ extension ServiceConvergence {
 
   /// Returns whether a Service keeps its addresses although no pool exists, because a restore may be in progress.
   mutating func waitForAnyPool(_ context: inout DecisionContext) -> Bool {
+    records[context.key]?.wasWithoutPools = true
+    records[context.key]?.waitingSince = nil
     guard let now, context.statusView.addresses != .none else {
       records[context.key]?.withoutPoolsSince = nil
       return true
     }
     let since = records[context.key]?.withoutPoolsSince ?? now
     records[context.key]?.withoutPoolsSince = since
-    return wait(Self.maximumRestoreWait, since: since, &context)
+    return wait(Self.gracePeriodWithoutPools, since: since, &context)
   }
 
   /// Returns false once the configuration is known to have been current at the end of a period. Until then, schedules

@@ -66,6 +66,9 @@ package struct ServiceConvergence: Sendable {
     var pendingWarnings: [ServiceEvent] = []
     /// The time since which the Service has kept its addresses because no pool existed.
     var withoutPoolsSince: Timestamp?
+    /// Whether no pool existed at some time since the last assignment. The Service then takes part in a restore, even
+    /// if it has lost its pool annotation along with its addresses.
+    var wasWithoutPools = false
     /// The time at which the Service started waiting for its current or previous addresses to become valid.
     var waitingSince: Timestamp?
     /// The addresses whose removal has been decided. They get no second grace period if the write fails.

@@ -241,11 +241,18 @@ struct Session: Sendable {
       detectMult: max(1, settings.detectMultiplier), myDiscr: localDiscr, yourDiscr: remote.discr,
       desiredMinTxInterval: timing.desiredMinTxInterval,
       requiredMinRxInterval: timing.requiredMinRxInterval,
-      // §6.4: each direction of the Echo function is independent. Like FRR, advertise the interval on multihop
-      // sessions too. This is harmless, because a multihop peer must not send echo packets (RFC 5883 §3).
-      requiredMinEchoRxInterval: settings.loopsBackEchoes
-        ? settings.echoInterval.wholeMicroseconds : 0)
+      requiredMinEchoRxInterval: requiredMinEchoRxInterval)
     actions.append(.send(packet, session: localDiscr, kind: kind))
+  }
+
+  /// The interval does not depend on whether this end sends echo packets, because the directions are independent (§6.4).
+  private var requiredMinEchoRxInterval: UInt32 {
+    guard settings.loopsBackEchoes else { return 0 }
+    switch kind {
+    case .singleHop: return settings.echoInterval.wholeMicroseconds
+    // A multihop peer must not send echo packets (RFC 5883 §3). FRR ignores the profile and advertises its default.
+    case .multihop: return SessionSettings.defaultEchoInterval.wholeMicroseconds
+    }
   }
 
   /// Adapts the Control and echo timers to the peer's current intervals.

@@ -37,6 +37,8 @@ package struct SessionKey: Hashable, Sendable {
 
 /// The settings of a session. Every setting except the key and the kind can change without taking the session down.
 package struct SessionSettings: Hashable, Sendable {
+  static let defaultEchoInterval = Duration.milliseconds(50)
+
   package var key: SessionKey
   /// Whether the session starts as single-hop or multihop. While it is down, it adopts the kind that the peer uses.
   package var kind: SessionKind
@@ -49,7 +51,7 @@ package struct SessionSettings: Hashable, Sendable {
   /// Whether to send echo packets (single-hop only).
   package var isEchoEnabled = false
   /// The minimum interval between echo packets. It applies to both sent and looped-back packets.
-  package var echoInterval: Duration = .milliseconds(50)
+  package var echoInterval = Self.defaultEchoInterval
   /// Whether this host loops back the peer's echo packets, which the kernel does if IP forwarding is enabled.
   package var loopsBackEchoes = true
   /// Whether to wait for the peer to send the first packet.

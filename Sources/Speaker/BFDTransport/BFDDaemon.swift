@@ -92,6 +92,11 @@ package final class BFDDaemon: Service {
     signal.wake()
   }
 
+  /// Sets the unnumbered peers. Their metrics exist even while they have no session because their address is unknown.
+  package func setUnnumberedPeers(_ peers: Set<BFDMetricLabels>) {
+    eventContinuation.yield(.unnumberedPeers(peers))
+  }
+
   /// The status of all sessions, sorted by peer. It is at most one second old.
   package var statuses: [SessionStatus] { state.withLock { $0.statuses } }
 

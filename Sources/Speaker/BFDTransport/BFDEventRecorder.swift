@@ -3,10 +3,25 @@ import Logging
 import Metrics
 import NetworkAddresses
 
-/// An event from the BFD thread, for logs and metrics.
+/// The labels of a peer's BFD metrics.
+package struct BFDMetricLabels: Hashable, Sendable {
+  let peer: String
+  let vrf: String
+
+  /// - Parameters:
+  ///   - peer: The peer's address, or the interface of an unnumbered peer.
+  ///   - vrf: The VRF, or nil for the default VRF.
+  package init(peer: String, vrf: String?) {
+    self.peer = peer
+    self.vrf = vrf ?? "default"
+  }
+}
+
+/// An event for logs and metrics.
 enum BFDEvent: Sendable {
   case transition(SessionTransition)
   case statuses([SessionStatus], dropped: [DropReason: Int])
+  case unnumberedPeers(Set<BFDMetricLabels>)
   /// The process lacks the capability for real-time scheduling.
   case realTimeUnavailable(String)
 }
@@ -15,7 +30,9 @@ enum BFDEvent: Sendable {
 struct BFDEventRecorder {
   private let logger: Logger
   private let metricsFactory: any MetricsFactory
-  private var seriesBySession: [SessionKey: SessionSeries] = [:]
+  private var seriesByPeer: [BFDMetricLabels: PeerSeries] = [:]
+  private var statusesByPeer: [BFDMetricLabels: [SessionStatus]] = [:]
+  private var unnumberedPeers: Set<BFDMetricLabels> = []
   private var socketErrorMessages: [SessionKey: String] = [:]
   private var lastDropCounts: [DropReason: Int] = [:]
 
@@ -29,6 +46,9 @@ struct BFDEventRecorder {
     case .transition(let transition): log(transition)
     case .statuses(let statuses, let dropped):
       updateMetrics(statuses: statuses, dropCounts: dropped)
+    case .unnumberedPeers(let peers):
+      unnumberedPeers = peers
+      updateSeries()
     case .realTimeUnavailable(let error):
       logger.warning(
         "BFD is running without real-time priority", metadata: ["error": "\(error)"])
@@ -46,13 +66,26 @@ struct BFDEventRecorder {
     }
   }
 
+  private mutating func updateSeries() {
+    let peers = unnumberedPeers.union(statusesByPeer.keys)
+    for peer in Set(seriesByPeer.keys).subtracting(peers) {
+      seriesByPeer.removeValue(forKey: peer)?.destroy()
+    }
+    for peer in peers {
+      var series = seriesByPeer[peer] ?? PeerSeries(peer, metricsFactory)
+      series.record(statusesByPeer[peer] ?? [])
+      seriesByPeer[peer] = series
+    }
+  }
+
   private mutating func updateMetrics(
     statuses: [SessionStatus], dropCounts dropped: [DropReason: Int]
   ) {
+    statusesByPeer = Dictionary(grouping: statuses) {
+      BFDMetricLabels(peer: $0.key.interface ?? "\($0.key.peer)", vrf: $0.key.vrf)
+    }
+    updateSeries()
     for status in statuses {
-      var series = seriesBySession[status.key] ?? SessionSeries(status.key, metricsFactory)
-      series.record(status)
-      seriesBySession[status.key] = series
       guard socketErrorMessages[status.key] != status.socketError else { continue }
       socketErrorMessages[status.key] = status.socketError
       if let error = status.socketError {
@@ -62,11 +95,7 @@ struct BFDEventRecorder {
       }
     }
     let keys = Set(statuses.map(\.key))
-    for (key, old) in seriesBySession where !keys.contains(key) {
-      old.destroy()
-      seriesBySession[key] = nil
-      socketErrorMessages[key] = nil
-    }
+    socketErrorMessages = socketErrorMessages.filter { keys.contains($0.key) }
     for (reason, count) in dropped {
       let delta = count - (self.lastDropCounts.updateValue(count, forKey: reason) ?? 0)
       guard delta > 0 else { continue }
@@ -78,14 +107,14 @@ struct BFDEventRecorder {
   }
 }
 
-/// The metric series of one session. The metric names match those of upstream's FRR mode.
-private struct SessionSeries {
+/// The metric series of one peer. The metric names match those of upstream's FRR mode.
+private struct PeerSeries {
   private let upGauge: Gauge
   private let counters: [(Counter, (SessionCounters) -> Int)]
-  private var lastCounters = SessionCounters()
+  private var lastCounters: [SessionKey: SessionCounters] = [:]
 
-  init(_ key: SessionKey, _ factory: any MetricsFactory) {
-    let labels = [("peer", "\(key.peer)"), ("vrf", key.vrf ?? "default")]
+  init(_ peer: BFDMetricLabels, _ factory: any MetricsFactory) {
+    let labels = [("peer", peer.peer), ("vrf", peer.vrf)]
     func counter(_ name: String) -> Counter {
       Counter(label: "metallb_bfd_\(name)", dimensions: labels, factory: factory)
     }
@@ -102,14 +131,19 @@ private struct SessionSeries {
     ]
   }
 
-  mutating func record(_ status: SessionStatus) {
-    upGauge.record(status.state == .up ? 1 : 0)
-    for (counter, value) in counters {
-      let (old, new) = (value(lastCounters), value(status.counters))
-      // The counters of a recreated session restart at 0.
-      counter.increment(by: new >= old ? new - old : new)
+  /// Records the peer's sessions. There is one for each source address, and none while the peer's address is unknown.
+  mutating func record(_ statuses: [SessionStatus]) {
+    let isUp = !statuses.isEmpty && statuses.allSatisfy { $0.state == .up }
+    upGauge.record(isUp ? 1 : 0)
+    for status in statuses {
+      for (counter, value) in counters {
+        let old = lastCounters[status.key].map(value) ?? 0
+        let new = value(status.counters)
+        // The counters of a recreated session restart at 0.
+        counter.increment(by: new >= old ? new - old : new)
+      }
     }
-    lastCounters = status.counters
+    lastCounters = Dictionary(statuses.map { ($0.key, $0.counters) }) { first, _ in first }
   }
 
   func destroy() {

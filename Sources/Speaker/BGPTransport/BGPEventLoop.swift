@@ -190,13 +190,15 @@ actor BGPEventLoop {
     let events = pendingReports
     pendingReports = []
     var statuses = stateMachine.statuses
+    var interfaces: [String: String] = [:]
     for peer in peers {
+      if case .interface(let name) = peer.endpoint { interfaces[peer.name] = name }
       guard let failure = listenError(of: peer),
         let index = statuses.firstIndex(where: { $0.name == peer.name })
       else { continue }
       statuses[index].listenError = failure
     }
-    metrics.update(statuses)
+    metrics.update(statuses, interfaces: interfaces)
     observer(statuses, events)
   }
 }

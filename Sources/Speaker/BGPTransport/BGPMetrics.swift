@@ -1,13 +1,13 @@
 import BGP
 import CoreMetrics
-import LinuxNetwork
+import NetworkAddresses
 
 /// The session metrics, with the names that upstream uses in native and FRR mode. Use only on the event loop.
 struct BGPMetrics {
   private struct Labels: Equatable {
     static let peerNameKey = "peer_name"
 
-    /// The value of the "peer" label, in the form `ADDRESS:PORT`.
+    /// The value of the "peer" label: `ADDRESS:PORT` without brackets, or the interface of an unnumbered peer.
     let peer: String
     /// The value of the "peer_name" label. It is set only if several peers have the same address and port, for
     /// example in different VRFs. All other peers keep the labels that upstream MetalLB uses.
@@ -30,17 +30,19 @@ struct BGPMetrics {
   }
 
   /// Updates the series of all peers and deletes the series of removed peers.
-  mutating func update(_ statuses: [PeerStatus]) {
-    var namesByAddress: [String: [String]] = [:]
+  ///
+  /// - Parameter interfaces: The interface of each unnumbered peer, keyed by the peer's name.
+  mutating func update(_ statuses: [PeerStatus], interfaces: [String: String] = [:]) {
+    var namesByEndpoint: [String: [String]] = [:]
     for status in statuses {
-      guard let address = status.address else { continue }
-      namesByAddress["\(TransportAddress(address, port: status.port))", default: []].append(
-        status.name)
+      let address = status.address.map { "\($0):\(status.port)" }
+      guard let endpoint = interfaces[status.name] ?? address else { continue }
+      namesByEndpoint[endpoint, default: []].append(status.name)
     }
     var labels: [String: Labels] = [:]
-    for (address, names) in namesByAddress {
+    for (endpoint, names) in namesByEndpoint {
       for name in names {
-        labels[name] = Labels(peer: address, peerName: names.count > 1 ? name : nil)
+        labels[name] = Labels(peer: endpoint, peerName: names.count > 1 ? name : nil)
       }
     }
     // Delete before creating, because the new series of a renamed peer has the same label as its old series.

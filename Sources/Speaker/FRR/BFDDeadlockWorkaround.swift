@@ -27,7 +27,7 @@ package struct BFDDeadlockWorkaround: Sendable {
   ///
   /// - Parameter version: The output of `show version`: `FRRouting 10.3 (worker-1) on Linux…`.
   package static func isNeeded(forVersion version: String) -> Bool {
-    let number = version.split(separator: " ").dropFirst().first ?? ""
+    let number = FRROutput.version(in: version)
     return ["10.2", "10.3"].contains { number == $0 || number.hasPrefix("\($0).") }
   }
 
@@ -80,7 +80,7 @@ package struct BFDDeadlockWorkaround: Sendable {
     var neighbors: [Neighbor] = []
     var router = ""
     for line in text.split(separator: "\n") {
-      let words = line.split(separator: " ").map { String($0) }
+      let words = line.words
       if words.first == "router" { router = String(line) }
       guard words.count > 2, words[0] == "neighbor", words[2] == "bfd" else { continue }
       if neighbors.last?.name != words[1] || neighbors.last?.routerLine != router {

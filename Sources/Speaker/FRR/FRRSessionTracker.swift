@@ -72,7 +72,7 @@ extension FRRSessionTracker.Entry {
     status.hasCounters = false
     if case .address(let address) = peer.endpoint { status.address = address }
     status.isPathUp = session.isPathUp
-    status.lastFailure = session.lastReset.map { SessionFailure(frr: $0) }
+    status.lastFailure = session.lastReset.map { FRROutput.failure(forReset: $0) }
     // Even after the session is up, FRR keeps reporting why it initially could not connect.
     if state == .established, case .notConnected = status.lastFailure { status.lastFailure = nil }
     if state != .established {
@@ -106,21 +106,6 @@ extension FRRSessionTracker.Entry {
     }
     reportedFailure = failure
     return .failed(failure)
-  }
-}
-
-extension SessionFailure {
-  /// Creates a failure from the reason that FRR reports for the last session reset.
-  fileprivate init(frr reset: String) {
-    self =
-      switch reset {
-      case "Waiting for NHT", "No path to specified Neighbor": .notConnected(.unreachable)
-      case "Waiting for peer OPEN": .notConnected(.timedOut)
-      case "Waiting for Peer IPv6 LLA": .notConnected(.noNeighbor)
-      case "BFD down received": .bfdDown
-      case "Peer closed the session": .connectionLost
-      default: .reportedByFRR("FRR reported: \(reset)")
-      }
   }
 }
 

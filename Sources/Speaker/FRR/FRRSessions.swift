@@ -5,8 +5,6 @@ import NetworkAddresses
 /// The bgpd and bfdd sessions, parsed from the JSON output of `vtysh`.
 package struct FRRSessions: Sendable, Hashable {
   package struct BGPSession: Sendable, Hashable {
-    /// `ADDRESS:PORT`, or the name of an interface.
-    package var peer: String
     package var vrf: String
     /// The neighbor as it appears in the configuration: an address or an interface.
     package var neighbor: String
@@ -17,6 +15,7 @@ package struct FRRSessions: Sendable, Hashable {
     package var establishedAt: Int64?
     /// The reason why the session is down or was last reset.
     package var lastResetReason: String?
+    var usesBFD: Bool
     package var isUp: Bool { state == .established }
     /// The number of prefixes advertised to the peer, across all families.
     package var announcedPrefixCount: Int64
@@ -27,6 +26,7 @@ package struct FRRSessions: Sendable, Hashable {
   package struct BFDSession: Sendable, Hashable {
     package var peer: String
     package var vrf: String
+    var interface: String?
     package var isUp: Bool
     /// The packet and event counters, keyed by metric name without the `metallb_bfd_` prefix.
     package var counters: [String: Int64]
@@ -46,8 +46,49 @@ package struct FRRSessions: Sendable, Hashable {
     let counters = try Self.parseJSON(bfdCounters)?.arrayValue ?? []
     self.bfd = (try Self.parseJSON(bfd)?.arrayValue ?? []).map { peer in
       Self.bfdSession(
-        peer, counters: counters.first { $0["peer"] == peer["peer"] && $0["vrf"] == peer["vrf"] })
+        peer,
+        counters: counters.first { entry in
+          ["peer", "vrf", "interface"].allSatisfy { (key: String) in entry[key] == peer[key] }
+        })
     }
+  }
+
+  /// Returns the BGP sessions with their `peer` label: `ADDRESS:PORT`, or the interface of an unnumbered neighbor.
+  ///
+  /// - Parameter configuration: FRR's configuration. The session itself has a port only while it is connected.
+  package func labeledBGPSessions(configuration: String) -> [(peer: String, session: BGPSession)] {
+    var ports: [[String]: String] = [:]
+    var vrf = "default"
+    for line in configuration.split(separator: "\n") {
+      let words = line.words
+      if words.first == "router" { vrf = words.drop { $0 != "vrf" }.dropFirst().first ?? "default" }
+      if words.count == 4, words[0] == "neighbor", words[2] == "port" {
+        ports[[vrf, words[1]]] = words[3]
+      }
+    }
+    return bgp.map { session in
+      let name = session.neighbor
+      let port = ports[[session.vrf, name]] ?? "179"
+      return (IPAddress(name) == nil ? name : "\(name):\(port)", session)
+    }
+  }
+
+  /// The BFD sessions, with the interface as the `peer` of an unnumbered neighbor. If bfdd has no session for a neighbor
+  /// that uses BFD, the result has one that is down.
+  package var configuredBFDSessions: [BFDSession] {
+    let neighbors = Set(bgp.filter(\.usesBFD).map { [$0.vrf, $0.neighbor] })
+    var sessions = bfd
+    for (index, session) in bfd.enumerated() where !neighbors.contains([session.vrf, session.peer])
+    {
+      guard let interface = session.interface, neighbors.contains([session.vrf, interface]) else {
+        continue
+      }
+      sessions[index].peer = interface
+    }
+    let missing = neighbors.subtracting(sessions.map { [$0.vrf, $0.peer] })
+    let counters = Self.bfdCounterNames.mapValues { _ in Int64(0) }
+    return sessions
+      + missing.map { BFDSession(peer: $0[1], vrf: $0[0], isUp: false, counters: counters) }
   }
 
   private static func parseJSON(_ text: String) throws -> JSONValue? {
@@ -69,17 +110,12 @@ package struct FRRSessions: Sendable, Hashable {
   ) -> BGPSession {
     let families = neighbor["addressFamilyInfo"]?.objectValue ?? [:]
     let statistics = neighbor["messageStats"]
-    // FRR reports port -1 while there is no connection.
-    let port = neighbor["portForeign"]?.integerValue.flatMap { $0 > 0 ? $0 : nil } ?? 179
-    // The name of an unnumbered neighbor is its interface, without a port.
-    let isAddress = IPAddress(name) != nil
-    let text = name.contains(":") ? "[\(name)]" : name
     let address = neighbor["hostForeign"]?.stringValue
     return BGPSession(
-      peer: isAddress ? "\(text):\(port)" : name, vrf: vrf, neighbor: name,
-      address: address == "Unknown" ? nil : address, state: .init(rawValue: state),
+      vrf: vrf, neighbor: name,
+      address: address.flatMap { IPAddress($0) == nil ? nil : $0 }, state: .init(rawValue: state),
       establishedAt: neighbor["bgpTimerUpEstablishedEpoch"]?.integerValue,
-      lastResetReason: lastResetReason(of: neighbor),
+      lastResetReason: lastResetReason(of: neighbor), usesBFD: neighbor["peerBfdInfo"] != nil,
       announcedPrefixCount: families.reduce(0) { sum, family in
         sum + (family.value["sentPrefixCounter"]?.integerValue ?? 0)
       },
@@ -104,7 +140,7 @@ package struct FRRSessions: Sendable, Hashable {
   private static func bfdSession(_ peer: JSONValue, counters: JSONValue?) -> BFDSession {
     BFDSession(
       peer: peer["peer"]?.stringValue ?? "", vrf: peer["vrf"]?.stringValue ?? "default",
-      isUp: peer["status"] == "up",
+      interface: peer["interface"]?.stringValue, isUp: peer["status"] == "up",
       counters: bfdCounterNames.mapValues { counters?[$0]?.integerValue ?? 0 })
   }
 

@@ -18,21 +18,26 @@ extension IntegratedConfiguration {
       blocks.append(["bfd"] + bfdProfiles.flatMap(\.lines) + ["exit"])
     }
     blocks += routers.map(\.lines)
-    var text = blocks.map { $0.joined(separator: "\n") }.joined(separator: "\n!\n") + "\n!\n"
-    // Some editors end lines with CR LF, and FRR would treat the CR as part of the last token.
-    let extras = self.extras.replacing("\r\n", with: "\n").replacing("\r", with: "\n")
-    if extras.contains(where: { !$0.isWhitespace }) { text += "\(Self.extrasMarker)\n\(extras)\n" }
-    return text
+    if let extras = ExtraConfiguration(extras) {
+      blocks = blocks.map(extras.removingReplacedLines).filter { !$0.isEmpty }
+      return Self.text(of: blocks) + "\(Self.extrasMarker)\n\(extras.text)\n"
+    }
+    return Self.text(of: blocks)
+  }
+
+  private static func text(of blocks: [[String]]) -> String {
+    blocks.map { $0.joined(separator: "\n") + "\n!\n" }.joined()
   }
 
   private var headerLines: [String] {
-    var lines = [
-      Self.headerComment, "log stdout \(logLevel.rawValue)", "log timestamp precision 3",
-    ]
+    // Write each line as FRR prints it, or the reload tool removes it and adds it again.
+    let log = logLevel == .debugging ? "log stdout" : "log stdout \(logLevel.rawValue)"
+    var lines = [Self.headerComment, log, "log timestamp precision 3"]
     if logLevel == .debugging {
       lines += [
         "debug zebra events", "debug zebra nht", "debug zebra kernel", "debug zebra rib",
-        "debug zebra nexthop", "debug bgp neighbor-events", "debug bgp updates",
+        "debug zebra nexthop", "debug bgp neighbor-events", "debug bgp updates in",
+        "debug bgp updates out",
         "debug bgp keepalives", "debug bgp nht", "debug bgp zebra", "debug bfd network",
         "debug bfd peer", "debug bfd zebra",
       ]

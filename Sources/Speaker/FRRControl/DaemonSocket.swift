@@ -7,8 +7,8 @@ internal import Glibc
 /// `vtysh` takes 100 ms to start, whereas a response over this socket takes less than 0.1 ms. A command is terminated
 /// by a NUL byte. The response consists of text, three NUL bytes, and a status byte that is zero on success.
 struct DaemonSocket: Sendable {
-  /// The timeout for one command, in seconds.
-  private static let timeoutSeconds = 5
+  /// The timeout for one command, in seconds. It equals that of the liveness probe.
+  private static let timeoutSeconds = 10
   /// The maximum output of one command, in bytes.
   private static let maximumResponseSize = 64 << 20
   /// The queue that keeps blocking I/O off Swift's cooperative thread pool.

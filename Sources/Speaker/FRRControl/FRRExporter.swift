@@ -5,30 +5,45 @@ internal import PrometheusMetrics
 /// Implements `frr-metrics`: exports FRR's sessions to Prometheus and checks that all required daemons are running.
 ///
 /// Every scrape queries FRR again, so the metrics are never stale.
+///
+/// It must not use `vtysh`, which also connects to mgmtd. In FRR 10.3, the end of any such connection discards the
+/// changes that a concurrent reload has not committed yet (https://github.com/FRRouting/frr/issues/16790).
 package struct FRRExporter: Sendable {
-  private let shell: VTYShell
+  private static let requiredDaemons = ["bfdd", "bgpd", "staticd", "watchfrr", "zebra"]
 
-  package init(shell: VTYShell) { self.shell = shell }
+  private let sockets: String
+
+  /// - Parameter sockets: The directory that contains the daemons' sockets.
+  package init(sockets: String) { self.sockets = sockets }
 
   /// Returns the metrics in the Prometheus text format.
   ///
   /// - Throws: An error if FRR cannot be queried.
   package func renderMetrics() async throws -> String {
     let sessions = try await FRRSessions(
-      bgp: shell.run(FRRSessions.bgpCommand), bfd: shell.run(FRRSessions.bfdCommand),
-      bfdCounters: shell.run(FRRSessions.bfdCountersCommand))
-    return Self.renderMetrics(sessions)
+      bgp: query("bgpd", FRRSessions.bgpCommand), bfd: query("bfdd", FRRSessions.bfdCommand),
+      bfdCounters: query("bfdd", FRRSessions.bfdCountersCommand))
+    return try await Self.renderMetrics(sessions, configuration: query("bgpd", "write terminal"))
   }
 
-  /// Returns the required daemons that are not running.
-  package func missingDaemons() async throws -> Set<String> {
-    FRRDaemons.missingNames(in: try await shell.run("show daemons"))
+  /// Returns the required daemons that do not respond, sorted by name.
+  package func missingDaemons() async -> [String] {
+    var missing: [String] = []
+    for daemon in Self.requiredDaemons {
+      let response = try? await DaemonSocket(daemon, in: sockets).run(["enable"])
+      if response == nil { missing.append(daemon) }
+    }
+    return missing
   }
 
-  static func renderMetrics(_ sessions: FRRSessions) -> String {
+  private func query(_ daemon: String, _ command: String) async throws -> String {
+    try await DaemonSocket(daemon, in: sockets).run(["enable", command])
+  }
+
+  static func renderMetrics(_ sessions: FRRSessions, configuration: String) -> String {
     let registry = PrometheusRegistry.withHelpTexts()
-    for session in sessions.bgp {
-      let labels = [("peer", session.peer), ("vrf", session.vrf)]
+    for (peer, session) in sessions.labeledBGPSessions(configuration: configuration) {
+      let labels = [("peer", peer), ("vrf", session.vrf)]
       Gauge(label: "metallb_bgp_session_up", dimensions: labels, factory: registry)
         .record(session.isUp ? 1 : 0)
       Gauge(label: "metallb_bgp_announced_prefixes_total", dimensions: labels, factory: registry)
@@ -38,7 +53,7 @@ package struct FRRExporter: Sendable {
           .increment(by: value)
       }
     }
-    for session in sessions.bfd {
+    for session in sessions.configuredBFDSessions {
       let labels = [("peer", session.peer), ("vrf", session.vrf)]
       Gauge(label: "metallb_bfd_session_up", dimensions: labels, factory: registry)
         .record(session.isUp ? 1 : 0)

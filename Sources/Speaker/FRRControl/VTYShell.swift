@@ -1,4 +1,5 @@
 internal import ErrorText
+internal import FRR
 internal import Subprocess
 
 /// Runs `vtysh`, the command-line interface to FRR's daemons.
@@ -40,8 +41,7 @@ package struct VTYShell: Sendable {
         .name("env"), arguments: Arguments(baseCommand + arguments),
         output: .string(limit: 64 << 20),
         error: .string(limit: 1 << 16))
-      // If PAM denies access, vtysh exits successfully without running the command.
-      guard result.terminationStatus.isSuccess, !result.standardError.contains("vtysh_pam: Failed")
+      guard result.terminationStatus.isSuccess, !FRROutput.reportsDeniedAccess(result.standardError)
       else {
         // vtysh writes errors to either stream.
         let message = [result.standardOutput.suffix(2000), result.standardError.suffix(2000)]

@@ -14,6 +14,7 @@ from harness import NAMESPACE, ROOT
 from harness.api import API_ERRORS, condition, ingress_addresses, metallb_object, new_object
 from harness.commands import attempt, network_namespace, run
 from harness.control_plane import gossip_environment
+from harness.frr import FRR
 from harness.network import arp_responders, on
 from harness.waiting import wait_until
 
@@ -79,8 +80,7 @@ class Cluster:
             # A speaker waits for a service proxy at startup, and recognizes Cilium by its interface.
             on(name, "ip link add cilium_host type bridge")
         run(f"mkdir -p metrics etc/metallb/memberlist; ip address add {SECURED_ROUTER}/24 dev lan", cwd=plane.directory)
-        plane.write("vtysh", '#!/bin/sh\ncase "$2" in *daemons) echo bfdd bgpd staticd watchfrr zebra;; *) echo {};; esac')
-        (plane.directory / "vtysh").chmod(0o755)
+        self.frr = plane.enter_context(FRR())
 
     def start(self):
         webhooks = "--disable-cert-rotation --cert-dir=."
@@ -96,7 +96,7 @@ class Cluster:
             env = gossip_environment(HOSTS[name]) | {"METALLB_BGP_TYPE": name}
             self._start(name, "speaker", f"speaker --node-name={name} {metrics}", env)
         files = "--tls-cert-file=metrics/tls.crt --tls-private-key-file=metrics/tls.key"
-        self._start("sidecar", "speaker", f"frr-metrics --metrics-port=9120 --vtysh=./vtysh {files}")
+        self._start("sidecar", "speaker", f"frr-metrics --metrics-port=9120 --sockets={self.frr.directory} {files}")
 
     def _start(self, name, account, arguments, env=None):
         labels = {"app": "metallb", "component": "speaker" if name in SPEAKERS else "other"}

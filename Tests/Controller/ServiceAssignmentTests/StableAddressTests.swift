@@ -129,21 +129,51 @@ extension ServiceConvergence {
     }
   }
 
-  @Test func `A Service loses its address five minutes after the last pool is deleted`() {
+  @Test func `A Service loses its address 30 seconds after the last pool is deleted`() {
     var convergence = ServiceConvergence(gold)
     convergence.now = Timestamp(seconds: 100)
     let web = convergence.settle(service(addresses: ["203.0.113.3"], pool: "gold")).service
     convergence.configure([])
-    #expect(convergence.settle(web).decision.retryAfter == .seconds(300))
-    convergence.now = Timestamp(seconds: 400)
+    #expect(convergence.settle(web).decision.retryAfter == .seconds(30))
+    convergence.now = Timestamp(seconds: 130)
     let unconfirmed = convergence.settle(web).decision
     #expect(unconfirmed.needsConfigurationCheck && unconfirmed.update == nil)
-    #expect(convergence.confirmConfiguration(at: Timestamp(seconds: 400)).map(\.name) == ["web"])
+    #expect(convergence.confirmConfiguration(at: Timestamp(seconds: 130)).map(\.name) == ["web"])
     let released = convergence.settle(web).service
     #expect(released.ingressIPs == [])
     #expect(convergence.settle(released).decision.retryAfter == nil)
     convergence.configure([gold])
     #expect(convergence.settledAddresses(of: released) == ["203.0.113.3"])
+  }
+
+  @Test(arguments: [20, 60, 3600] as [Int64], [false, true])
+  func `Every address returns if the pools are restored one at a time after any delay`(
+    delay: Int64, restartsController: Bool
+  ) {
+    let bronze = pool("bronze", ["192.0.2.1-192.0.2.4"])
+    let addresses = ["192.0.2.2", "198.51.100.3", "203.0.113.1"]
+    var convergence = ServiceConvergence(gold, silver, bronze)
+    var services = addresses.enumerated().map {
+      convergence.settle(service("s\($0.offset)", addresses: [$0.element])).service
+    }
+    func setPools(_ pools: [IPAddressPool], at seconds: Int64) {
+      convergence.now = Timestamp(seconds: seconds)
+      convergence.configure(pools)
+      _ = convergence.confirmConfiguration(at: Timestamp(seconds: seconds))
+      convergence.adopt(services)
+      services = services.map { convergence.settle($0).service }
+    }
+    setPools([gold], at: 0)
+    setPools([], at: 1)
+    setPools([], at: delay)
+    #expect(services.flatMap(\.ingressIPs) == (delay < 30 ? addresses : []))
+    if restartsController { convergence = ServiceConvergence(gold) }
+    services.append(service("newcomer"))
+    setPools([], at: delay)
+    setPools([gold], at: delay + 1)
+    setPools([gold, silver], at: delay + 10)
+    setPools([gold, silver, bronze], at: delay + 19)
+    #expect(services.flatMap(\.ingressIPs) == addresses + ["203.0.113.2"])
   }
 
   @Test(arguments: ["203.0.113.0/29", "2001:db8::/125"], [false, true])

@@ -114,7 +114,7 @@ import Testing
       "BGP",
       """
       With the `native` backend, each speaker exports these metrics, and the `peer` label contains the address and port of \
-      the router. If several peers of a node have the same address and port, for example in different VRFs, their series \
+      the router, such as `2001:db8::1:179`, or the interface of an unnumbered peer. If several peers of a node have the same address and port, for example in different VRFs, their series \
       also have a `peer_name` label with the name of the BGPPeer. \
       With the `frr` backend, the `frr-metrics` container exports them and adds a `vrf` label. frr-k8s exports \
       its own BGP and BFD metrics with the prefix `frrk8s_`.
@@ -141,7 +141,7 @@ import Testing
     ),
     (
       "BFD",
-      "The component that exports the BGP metrics also exports these metrics for peers that use BFD.",
+      "The component that exports the BGP metrics also exports these metrics for peers that use BFD. The `peer` label has no port.",
       [gauge("bfd_session_up", "peer", "vrf")]
         + [
           "session_up_events", "session_down_events", "control_packet_input",

@@ -409,7 +409,8 @@ struct SessionTests {
       return harness.advance().packets.map(\.requiredMinEchoRxInterval)
     }
     #expect(advertised { _ in } == [50_000])
-    #expect(advertised { $0.echoInterval = .milliseconds(70) } == [70_000])
+    let expected: UInt32 = kind == .singleHop ? 70_000 : 50_000
+    #expect(advertised { $0.echoInterval = .milliseconds(70) } == [expected])
     #expect(advertised { $0.loopsBackEchoes = false } == [0])
   }
 

@@ -11,6 +11,31 @@ import Testing
 /// Tests two BFD daemons that run in separate network namespaces and share a link.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(2)))
 struct BFDDaemonNamespaceTests {
+  @Test func `An unnumbered peer has the same metrics before and after it is discovered`()
+    async throws
+  {
+    try await BFDLink.with { link in
+      try await RunningBFDDaemon.with(in: link.node, []) { node in
+        node.daemon.setUnnumberedPeers([BFDMetricLabels(peer: "a0", vrf: nil)])
+        try await TestProcess.waitUntil("the series exists") {
+          node.counterValue("control_packet_output", peer: "a0") == 0
+        }
+        let address = try #require(IPAddress("fe80::ff:fe00:2"))
+        node.daemon.setSessions([
+          SessionSettings(SessionKey(peer: address, interface: "a0"), kind: .singleHop)
+        ])
+        try await TestProcess.waitUntil("the series counts the session's packets") {
+          (node.counterValue("control_packet_output", peer: "a0") ?? 0) > 0
+        }
+        node.daemon.setSessions([])
+        node.daemon.setUnnumberedPeers([])
+        try await TestProcess.waitUntil("the series is gone") {
+          node.counterValue("control_packet_output", peer: "a0") == nil
+        }
+      }
+    }
+  }
+
   private func withBothEnds(
     _ link: BFDLink, _ near: SessionSettings, _ far: SessionSettings,
     _ body: (RunningBFDDaemon, RunningBFDDaemon) async throws -> Void

@@ -27,7 +27,7 @@ struct BGPMetricsTests {
     #expect(
       lines("session_up").sorted() == [
         #"metallb_bgp_session_up{peer="192.0.2.1:179"} 1"#,
-        #"metallb_bgp_session_up{peer="[2001:db8::1]:179"} 0"#,
+        #"metallb_bgp_session_up{peer="2001:db8::1:179"} 0"#,
       ])
     #expect(
       lines("pending").contains(#"metallb_bgp_pending_prefixes_total{peer="192.0.2.1:179"} 5"#))
@@ -39,6 +39,18 @@ struct BGPMetricsTests {
     #expect(lines("session_up") == [#"metallb_bgp_session_up{peer="192.0.2.2:179"} 1"#])
     metrics.update([])
     #expect(lines("").isEmpty)
+  }
+
+  @Test func `An unnumbered peer has one series, whichever address it has`() {
+    let registry = PrometheusRegistry()
+    var metrics = BGPMetrics(factory: registry)
+    for address in ["", "fe80::1", "fe80::2", ""] {
+      metrics.update([status("a", address, .active)], interfaces: ["a": "eth1"])
+      let lines = registry.render().split(separator: "\n")
+      #expect(
+        lines.filter { $0.hasPrefix("metallb_bgp_session_up") }
+          == [#"metallb_bgp_session_up{peer="eth1"} 0"#])
+    }
   }
 
   @Test func `A peer keeps its metrics when it takes the name of a removed peer`() {

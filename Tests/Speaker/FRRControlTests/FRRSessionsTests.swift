@@ -14,11 +14,12 @@ import Testing
         "addressFamilyInfo": {"ipv4Unicast": {"sentPrefixCounter": 2},
           "ipv6Unicast": {"sentPrefixCounter": 3}}},
       "2001:db8::1": {"bgpState": "Active"}},
-     "red": {"vrfId": 7, "eth1.100": {"bgpState": "Idle"}}}
+     "red": {"vrfId": 7, "eth1.100": {"bgpState": "Idle", "peerBfdInfo": {}}}}
     """
   private static let bfdOutput = """
     [{"multihop": false, "peer": "192.0.2.254", "vrf": "default", "status": "up"},
-     {"peer": "192.0.2.254", "vrf": "red", "status": "down"}]
+     {"peer": "192.0.2.254", "vrf": "red", "status": "down"},
+     {"peer": "fe80::1", "vrf": "red", "interface": "eth1.100", "status": "up"}]
     """
   private static let bfdCountersOutput = """
     [{"peer": "192.0.2.254", "vrf": "default", "control-packet-input": 11, "session-down": 1}]
@@ -27,14 +28,14 @@ import Testing
   @Test func `Parses the sessions of every VRF`() throws {
     let sessions = try FRRSessions(
       bgp: Self.bgpOutput, bfd: Self.bfdOutput, bfdCounters: Self.bfdCountersOutput)
-    let bgp = sessions.bgp.sorted { $0.peer < $1.peer }
-    #expect(bgp.map(\.peer) == ["192.0.2.254:1179", "[2001:db8::1]:179", "eth1.100"])
+    let bgp = sessions.bgp.sorted { $0.neighbor < $1.neighbor }
+    #expect(bgp.map(\.neighbor) == ["192.0.2.254", "2001:db8::1", "eth1.100"])
     #expect(bgp.map(\.vrf) == ["default", "default", "red"])
     #expect(bgp.map(\.isUp) == [true, false, false])
     #expect(bgp[0].announcedPrefixCount == 5)
     #expect(bgp[0].messageCounters["opens_received"] == 2)
     #expect(bgp[0].messageCounters["total_received"] == 10)
-    #expect(sessions.bfd.map(\.isUp) == [true, false])
+    #expect(sessions.bfd.map(\.isUp) == [true, false, true])
     #expect(sessions.bfd[0].counters["control_packet_input"] == 11)
     #expect(sessions.bfd[1].counters["control_packet_input"] == 0)
   }
@@ -49,7 +50,10 @@ import Testing
 
   @Test func `The metrics use upstream's names`() throws {
     let page = FRRExporter.renderMetrics(
-      try FRRSessions(bgp: Self.bgpOutput, bfd: Self.bfdOutput, bfdCounters: Self.bfdCountersOutput)
+      try FRRSessions(
+        bgp: Self.bgpOutput, bfd: Self.bfdOutput, bfdCounters: Self.bfdCountersOutput),
+      configuration:
+        "router bgp 1\n neighbor 192.0.2.254 port 1179\nrouter bgp 1 vrf red\n neighbor 192.0.2.254 port 7\n"
     )
     for line in [
       "# TYPE metallb_bgp_session_up gauge", "# TYPE metallb_bgp_opens_sent counter",
@@ -57,14 +61,10 @@ import Testing
       #"metallb_bgp_announced_prefixes_total{peer="192.0.2.254:1179",vrf="default"} 5"#,
       #"metallb_bgp_updates_total{peer="192.0.2.254:1179",vrf="default"} 4"#,
       #"metallb_bfd_session_up{peer="192.0.2.254",vrf="red"} 0"#,
+      #"metallb_bfd_session_up{peer="eth1.100",vrf="red"} 1"#,
       #"metallb_bfd_session_down_events{peer="192.0.2.254",vrf="default"} 1"#,
     ] {
       #expect(page.contains("\(line)\n"), "\(line)")
     }
-  }
-
-  @Test func `Missing daemons are detected`() {
-    #expect(FRRDaemons.missingNames(in: " zebra bgpd watchfrr staticd bfdd\n").isEmpty)
-    #expect(FRRDaemons.missingNames(in: " zebra watchfrr staticd") == ["bgpd", "bfdd"])
   }
 }

@@ -1,6 +1,5 @@
 import BGP
 import ClusterConfiguration
-import FRR
 import FRRTesting
 import Foundation
 import MetalLBAPI
@@ -8,6 +7,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
+@testable import FRR
 @testable import FRRControl
 
 /// Tests configuration changes against a real FRR sidecar that peers with an FRR router.
@@ -78,6 +78,57 @@ struct LiveFRRTests {
     }
   }
 
+  @Test func `Peers that have never connected have metrics with their configured names`()
+    async throws
+  {
+    try await FRRTestInstance.withLink(router: "") { node, _ in
+      var lines = "router bgp 64512\n neighbor up9 interface remote-as 1\n neighbor up9 bfd\n"
+      for address in ["192.0.2.9", "2001:db8::9"] {
+        for option in ["remote-as 1", "port 1179", "bfd"] {
+          lines += " neighbor \(address) \(option)\n"
+        }
+      }
+      try await node.configure(lines)
+      let page = try await FRRExporter(sockets: node.directory.path)
+        .renderMetrics()
+      for (peer, port) in [("up9", ""), ("192.0.2.9", ":1179"), ("2001:db8::9", ":1179")] {
+        #expect(page.contains(#"metallb_bgp_session_up{peer="\#(peer)\#(port)",vrf="default"} 0"#))
+        #expect(page.contains(#"metallb_bfd_session_up{peer="\#(peer)",vrf="default"} 0"#))
+      }
+    }
+  }
+
+  @Test func `Missing daemons are detected`() async throws {
+    try await TestNamespace.with(1) { namespaces in
+      let missing = try await FRRTestInstance.with(in: namespaces[0]) { frr in
+        await FRRExporter(sockets: frr.directory.path).missingDaemons()
+      }
+      #expect(missing == ["staticd", "watchfrr"])
+    }
+  }
+
+  @Test func `The messages of the installed FRR are recognized`() async throws {
+    try await FRRTestInstance.withLink(router: "") { node, _ in
+      let version = try await FRROutput.version(in: node.shell.run("show version"))
+      #expect(version.first?.isNumber == true)
+
+      try await node.configure(
+        "router bgp 64512\n neighbor 203.0.113.9 remote-as 1\n neighbor up9 interface remote-as 1\n"
+      )
+      let expected: [SessionFailure] = [.notConnected(.unreachable), .notConnected(.noNeighbor)]
+      try await node.waitForOutput(FRRSessions.bgpCommand) { output in
+        let states = (try? FRRSessions(bgp: output, bfd: "", bfdCounters: ""))?.states ?? []
+        return states.compactMap(\.lastReset).map { FRROutput.failure(forReset: $0) } == expected
+      }
+
+      let stopped = VTYShell(options: ["--vty_socket", node.directory.path + "/none"])
+      let error = await #expect(throws: VTYShellError.self) {
+        try await stopped.run("show version")
+      }
+      #expect(FRROutput.reportsNoDaemons(error?.message ?? ""))
+    }
+  }
+
   private func apply(_ text: String, _ reloader: inout FRRReloader) async throws {
     try PrivateFile.write(text, to: reloader.configurationFile)
     let outcome = try await reloader.run(now: 1)
@@ -127,7 +178,7 @@ struct LiveFRRTests {
       let sessions = try await FRRSessions(
         bgp: node.shell.run(FRRSessions.bgpCommand), bfd: node.shell.run(FRRSessions.bfdCommand),
         bfdCounters: node.shell.run(FRRSessions.bfdCountersCommand))
-      #expect(Set(sessions.bgp.map(\.peer)) == ["192.0.2.2:179", "up0"])
+      #expect(Set(sessions.bgp.map(\.neighbor)) == ["192.0.2.2", "up0"])
       #expect(sessions.bgp.allSatisfy { $0.isUp && $0.announcedPrefixCount == 2 })
       #expect(sessions.bfd.map(\.isUp) == [true])
     }

@@ -148,6 +148,19 @@ struct Feature: Sendable, CustomTestStringConvertible {
       extras:
         "ip prefix-list theirs permit 0.0.0.0/0\r\nroute-map 192.0.2.1-in permit 20\r\n match ip address prefix-list theirs\r\n"
     ),
+    Feature(
+      name: "overrides", peers: [peer("a") { $0.peerPort = 1179 }],
+      extras: """
+        log stdout warnings
+        route-map 192.0.2.1-out permit 65535
+        route-map theirs permit 1
+        router bgp 64512
+         bgp network import-check
+         bgp graceful-restart restart-time 60
+         neighbor 192.0.2.1 port 2179
+         address-family ipv4 unicast
+          neighbor 192.0.2.1 route-map theirs in
+        """),
     Feature(name: "nothing-announced", peers: [peer("a")], routes: []),
   ]
 

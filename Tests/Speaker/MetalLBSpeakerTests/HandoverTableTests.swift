@@ -387,6 +387,16 @@ struct HandoverTableTests {
   }
 
   @Test(arguments: AddressFamily.allCases)
+  func `Saved rules load at boot`(family: AddressFamily) async throws {
+    try await HandoverNetwork.with(family) { network in
+      try await network[1].ip("link", "add", "cni0", "up", "type", "bridge")
+      try network.expectProbes(on: 1)
+      try await network.installRules([1, 2, 3])
+      for node in 1...3 { try await network[node].expectSavedRulesToLoadAtBoot() }
+    }
+  }
+
+  @Test(arguments: AddressFamily.allCases)
   func `A node with a bridge does not forward a flooded frame again`(family: AddressFamily)
     async throws
   {

@@ -38,6 +38,7 @@ struct HostTableTests {
     try await NetworkThread.run(name: "table", in: node.networkNamespace) {
       try NetfilterSocket().commit(HostTable().transaction(change))
     }
+    try await node.expectSavedRulesToLoadAtBoot()
   }
 
   private func withNode(

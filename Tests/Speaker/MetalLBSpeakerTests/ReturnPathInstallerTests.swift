@@ -129,6 +129,7 @@ struct ReturnPathInstallerTests {
       var warnings = try await update(requests)
       for _ in 1...40 where !warnings.isEmpty { warnings = try await update(requests) }
       #expect(warnings == [])
+      try await namespaces[2].expectSavedRulesToLoadAtBoot()
     }
 
     /// Checks that the client reaches all Pods of the Service, or none.

@@ -39,8 +39,8 @@ package enum NetfilterExpression: Hashable, Sendable {
     case networkProtocol
     /// The 1-byte IP protocol number, such as 6 for TCP or 17 for UDP.
     case transportProtocol
-    /// The index of the interface on which the packet arrived: 4 bytes in host order.
-    case inputInterface
+    /// The name of the interface on which the packet arrived, padded with zeros to 16 bytes.
+    case inputInterfaceName
     /// The 6-byte destination MAC address of the Ethernet frame.
     case destinationMACAddress
     /// The 6-byte source MAC address of the Ethernet frame.
@@ -87,6 +87,14 @@ extension NetfilterExpression {
   /// Returns expressions that match packets of the given IP family.
   package static func matchFamily(_ family: AddressFamily) -> [NetfilterExpression] {
     [.load(.networkProtocol), .compare([family == .ipv4 ? 2 : 10])]
+  }
+
+  /// Returns expressions that match packets that arrived on an interface.
+  ///
+  /// They compare the name. With an index, `nft` would reject a whole saved ruleset while the interface does not exist.
+  package static func matchInputInterface(_ name: String) -> [NetfilterExpression] {
+    let padded = Array(name.utf8) + [UInt8](repeating: 0, count: 16)
+    return [.load(.inputInterfaceName), .compare(Array(padded.prefix(16)))]
   }
 }
 
@@ -183,7 +191,7 @@ extension NetfilterWriter {
     switch property {
     case .networkProtocol: meta(NFT_META_NFPROTO)
     case .transportProtocol: meta(NFT_META_L4PROTO)
-    case .inputInterface: meta(NFT_META_IIF)
+    case .inputInterfaceName: meta(NFT_META_IIFNAME)
     case .destinationMACAddress: payload(NFT_PAYLOAD_LL_HEADER, 0, 6)
     case .sourceMACAddress: payload(NFT_PAYLOAD_LL_HEADER, 6, 6)
     case .networkHeader(let offset, let length): payload(NFT_PAYLOAD_NETWORK_HEADER, offset, length)

@@ -99,7 +99,7 @@ package struct AddressChecker: Sendable {
     if case .failed(.noPools) = controllerDecision.outcome {
       return Finding(
         at: .address, .failed, .noPool,
-        "no pool exists; the Service keeps \(list) for up to five minutes, but no node announces it until a pool contains it",
+        "no pool exists; the Service keeps \(list) for up to 30 seconds, but no node announces it until a pool contains it",
         advice: advice(for: .noPools, commands: commands), headline: "no pool exists")
     }
     guard let pool else {

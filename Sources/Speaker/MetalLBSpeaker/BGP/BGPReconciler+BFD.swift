@@ -57,6 +57,11 @@ extension BGPReconciler {
       let new = state.sessions.map(\.settings)
       // Hold the lock so that concurrent updates reach the daemon in order.
       if new != old { bfdDaemon.setSessions(new) }
+      let unnumberedPeers = state.peers.compactMap { peer -> BFDMetricLabels? in
+        guard peer.bfdProfile != nil, case .interface(let name) = peer.endpoint else { return nil }
+        return BFDMetricLabels(peer: name, vrf: peer.vrf.isEmpty ? nil : peer.vrf)
+      }
+      bfdDaemon.setUnnumberedPeers(Set(unnumberedPeers))
     }
   }
 

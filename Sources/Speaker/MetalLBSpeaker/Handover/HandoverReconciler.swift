@@ -27,7 +27,7 @@ final class HandoverReconciler: Reconciler {
     /// The minimum time between two scans of the conntrack table.
     var minimumScanInterval = Duration.zero
     /// The MAC address of each Linux bridge on this node. See ``HandoverTable/bridges``.
-    var bridges: [Int32: MACAddress] = [:]
+    var bridges: [String: MACAddress] = [:]
     /// This node's addresses on the subnets used for forwarding, or nil until the addresses have been read.
     var links: [LinkAddress]?
     /// The links on which the kernel would drop forwarded packets.

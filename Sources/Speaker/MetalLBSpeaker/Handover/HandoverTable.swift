@@ -52,8 +52,8 @@ struct HandoverTable: Sendable {
   }
 
   let family: AddressFamily
-  /// The MAC address of each Linux bridge on this node, keyed by interface index.
-  var bridges: [Int32: MACAddress] = [:] {
+  /// The MAC address of each Linux bridge on this node, keyed by interface name.
+  var bridges: [String: MACAddress] = [:] {
     didSet { if bridges != oldValue { contents = nil } }
   }
   /// The destination of the probes that arrive on each link of this family. See `HandoverProbe`.
@@ -223,9 +223,8 @@ struct HandoverTable: Sendable {
     }
     // When the next node is down, the switch floods the frames addressed to it. With br_netfilter, these frames
     // reach the prerouting hook, and forwarding them again would create a loop.
-    let dropFlooded = bridges.map { index, address -> Rule in
-      [
-        .load(.inputInterface), .compare(withUnsafeBytes(of: index) { Array($0) }),
+    let dropFlooded = bridges.map { name, address -> Rule in
+      NetfilterExpression.matchInputInterface(name) + [
         .load(.destinationMACAddress), .compare(address.bytes, isEqual: false), .verdict(.drop),
       ]
     }
@@ -318,9 +317,9 @@ extension HandoverProbe {
 }
 
 extension [NetworkInterface] {
-  /// The MAC address of each Linux bridge, keyed by interface index. See ``HandoverTable/bridges``.
-  var bridgeMACAddresses: [Int32: MACAddress] {
-    filter { $0.kind == "bridge" }.reduce(into: [:]) { $0[$1.index] = $1.macAddress }
+  /// The MAC address of each Linux bridge, keyed by interface name. See ``HandoverTable/bridges``.
+  var bridgeMACAddresses: [String: MACAddress] {
+    filter { $0.kind == "bridge" }.reduce(into: [:]) { $0[$1.name] = $1.macAddress }
   }
 }
 

@@ -107,9 +107,7 @@ struct ReturnPathTable: Sendable, Equatable {
       chains.append((NetfilterChain(name: chain), markRequests))
 
       let isFamily = NetfilterExpression.matchFamily(path.family)
-      let arrivedOnPath: Rule = [
-        .load(.inputInterface), .compare([UInt8](hostOrder: path.nextHop.interface)),
-      ]
+      let arrivedOnPath = NetfilterExpression.matchInputInterface(path.interfaceName)
       let isReply = isFamily + [.load(.connectionDirection), .compare([1])] + matchConnection(mark)
       replies.append(isReply + [.setMark(.packet, mark, mask: settings.mask)])
       returning.append(

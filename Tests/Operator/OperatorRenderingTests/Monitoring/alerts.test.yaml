@@ -61,6 +61,10 @@ tests:
   - {series: 'metallb_bgp_session_up{peer="10.0.0.1:179",pod="s2"}', values: '1x20'}
   - {series: 'metallb_bgp_session_up{peer="10.0.0.2:179",pod="s1"}', values: '0x20'}
   - {series: 'metallb_bgp_session_up{peer="10.0.0.2:179",pod="s2"}', values: '0x20'}
+  - {series: 'metallb_bgp_session_up{peer="eth1",pod="s1"}', values: '0x20'}
+  - {series: 'metallb_bgp_session_up{peer="eth1",pod="s2"}', values: '1x20'}
+  - {series: 'metallb_bgp_session_up{peer="eth2",pod="s1"}', values: '0x20'}
+  - {series: 'metallb_bgp_session_up{peer="eth2",pod="s2"}', values: '0x20'}
   alert_rule_test:
   - alertname: MetalLBRouterLost
     eval_time: 5m
@@ -68,6 +72,9 @@ tests:
     - exp_labels: {severity: critical, peer: "10.0.0.2:179"}
       exp_annotations:
         summary: "All BGP sessions with 10.0.0.2:179 are down"
+    - exp_labels: {severity: critical, peer: eth2}
+      exp_annotations:
+        summary: "All BGP sessions with eth2 are down"
 - name: members
   interval: 30s
   input_series:
