@@ -101,10 +101,12 @@ struct BenchmarkRouter: Sendable {
           \(usesBFD ? "[neighbors.bfd.config]\n    enabled = true" : "")
         """
     }
-    return RouterConfiguration(
+    let text = try RouterConfiguration(
       address: Topology.router, asn: 64513,
-      neighbors: [.init(address: .v4(Topology.nodeAddress), asn: 64512)], usesBFD: usesBFD
+      neighbors: [.init(address: .v4(Topology.nodeAddress), asn: 64512)]
     ).text(for: software)
+    return text.split(separator: "\n").filter { usesBFD || !$0.contains("bfd") }.map { "\($0)\n" }
+      .joined()
   }
 
   /// Monitors the Service's route in the kernel or, if the router installs no kernel routes, in the router's own table.

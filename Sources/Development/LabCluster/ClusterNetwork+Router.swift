@@ -33,15 +33,15 @@ extension ClusterNetwork {
       LinkEnd(
         namespace, "eth0", addresses: [topology.router],
         macAddress: MACAddress("02:4c:42:00:00:03")))
+    let configuration = RouterConfiguration(
+      address: address, asn: ClusterTopology.routerASN,
+      neighbors: topology.nodes.map {
+        .init(address: $0.address.address, asn: ClusterTopology.nodeASN)
+      })
     let router = LabRouter(
-      software, in: namespace, of: lab,
-      configuration: RouterConfiguration(
-        address: address, asn: ClusterTopology.routerASN,
-        neighbors: topology.nodes.map {
-          .init(address: $0.address.address, asn: ClusterTopology.nodeASN)
-        },
-        usesBFD: try await software.isBFDOptional()))
+      software, in: namespace, of: lab, configuration: try configuration.text(for: software))
     try await router.applySysctls()
+    try await namespace.run(["nft", "-f", RouterConfiguration.samplePath("nftables.conf")])
     if let routed = topology.routedLoadBalancerCIDR {
       try await client.addRoute(to: routed, via: topology.router.address)
       // `metallb explain` connects to Services from this machine. The kernel removes the route together with the

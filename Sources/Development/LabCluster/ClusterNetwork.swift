@@ -62,7 +62,7 @@ package struct ClusterNetwork: Sendable {
       for key in ["net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding"] {
         try await namespace.setSysctl(key, "1")
       }
-      // Disable reverse path filtering, because replies may return on a different path.
+      // Restore the kernel's default, because a new namespace inherits the machine's setting.
       for key in ["all", "default", "eth0"] {
         try await namespace.setSysctl("net.ipv4.conf.\(key).rp_filter", "0")
       }

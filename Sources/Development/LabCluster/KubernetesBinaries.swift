@@ -36,20 +36,13 @@ package struct KubernetesBinaries: Sendable, Hashable {
   /// - Parameter directory: The directory to check. If nil, defaults to `.build/kubernetes/bin` in the checkout where
   ///   this executable was built.
   package init(directory: String?) throws(MissingBinariesError) {
-    let directory = directory ?? Self.defaultDirectory
+    let directory = directory ?? "\(LabFiles.checkoutDirectory)/.build/kubernetes/bin"
     let missing = LabRequirements.missingTools(
       Self.requiredNames.map { RequiredTool(name: $0, package: "") }, path: [directory])
     guard missing.isEmpty else {
       throw MissingBinariesError(names: missing.map(\.name), directory: directory)
     }
     self.directory = (try? LabFiles.resolve(directory)) ?? directory
-  }
-
-  /// `.build/kubernetes/bin`, where `.build` is the innermost directory of that name that contains this executable.
-  private static var defaultDirectory: String {
-    let binary = LabFiles.target(ofLink: "/proc/self/exe") ?? ""
-    let checkout = binary.ranges(of: "/.build/").last.map { binary[..<$0.lowerBound] } ?? "."
-    return "\(checkout)/.build/kubernetes/bin"
   }
 
   package func path(_ name: String) -> String { "\(directory)/\(name)" }

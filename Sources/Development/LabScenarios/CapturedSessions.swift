@@ -14,13 +14,13 @@ struct CapturedSessions: Sendable, Hashable {
   /// Reconstructs the sessions from captured frames.
   ///
   /// - Parameter router: The router's address. The other end of each session is a node.
-  init(in frames: [CapturedFrame], with router: IPv4Address) {
+  init(in frames: [CapturedFrame], with router: IPAddress) {
     var open: [IPv4Address: Set<UInt16>] = [:]
     for frame in frames {
       guard let segment = Segment(frame.bytes), segment.ports.contains(Self.bgpPort) else {
         continue
       }
-      let isFromNode = segment.source != router
+      let isFromNode = IPAddress.v4(segment.source) != router
       let node = isFromNode ? segment.source : segment.destination
       // Either side may have initiated the connection, so identify it by its ephemeral port.
       let connection = segment.ports.first { $0 != Self.bgpPort } ?? Self.bgpPort

@@ -29,6 +29,7 @@ extension LabScenario {
   ) async throws -> RouterResults.BackendSwitch {
     let load = LoadGenerator()
     let routes = RouteMonitor()
+    let routerAddress = session.topology.router.address
     return try await router.namespace.withCapture(on: "eth0", filter: "tcp port 179") { capture in
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { [clientHost] in try await load.run(clientHost, "\(address)") }
@@ -41,13 +42,13 @@ extension LabScenario {
           of: address, on: router, nodes: session.topology.nodes.map(\.name))
         // A route does not prove that a node has reconnected, because the router keeps routes during a graceful restart.
         try await poll(for: "a new BGP session from each node", every: .milliseconds(100)) {
-          let count = CapturedSessions(in: capture.frames, with: router.configuration.address)
+          let count = CapturedSessions(in: capture.frames, with: routerAddress)
             .sessionCounts.count
           return count == session.topology.nodes.count ? nil : "\(count) nodes have connected"
         }
         let elapsed = ContinuousClock.now - begin
         let requests = try await load.takeCountsAfterResponse()
-        let sessions = CapturedSessions(in: capture.frames, with: router.configuration.address)
+        let sessions = CapturedSessions(in: capture.frames, with: routerAddress)
         guard sessions.overlappingNodes.isEmpty else {
           throw ScenarioError.failed(
             "expected one BGP session at a time from each node, but these nodes had overlapping sessions: "

@@ -49,7 +49,7 @@ extension LabScenario {
         try await waitForNextHops(
           of: address, on: router, nodes: session.topology.nodes.map(\.name))
         - assigned
-      if router.configuration.usesBFD { try await waitForBFD() }
+      try await waitForBFD()
       return (
         (address, elapsed),
         .init(

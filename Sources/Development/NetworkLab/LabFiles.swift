@@ -145,6 +145,12 @@ package enum LabFiles {
     try resolve("/proc/self/exe").split(separator: "/").dropLast().map { "/\($0)" }.joined()
   }
 
+  /// The checkout whose `.build` directory contains the running executable, or else the working directory.
+  package static var checkoutDirectory: String {
+    let binary = target(ofLink: "/proc/self/exe") ?? ""
+    return binary.ranges(of: "/.build/").last.map { String(binary[..<$0.lowerBound]) } ?? "."
+  }
+
   package static func changeMode(of path: String, to mode: UInt32) throws(LabError) {
     guard chmod(path, mode) == 0 else {
       throw errnoError(path: path, operation: "change the mode of")

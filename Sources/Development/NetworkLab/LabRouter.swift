@@ -5,13 +5,14 @@ package import NetworkAddresses
 package struct LabRouter: Sendable {
   package let software: RouterSoftware
   package let namespace: LabNamespace
-  package let configuration: RouterConfiguration
+  /// The contents of the configuration file.
+  private let configuration: String
   /// The path of the router's root file system. The log file has the same path with a `.log` suffix.
   private let rootDirectory: String
 
   package init(
     _ software: RouterSoftware, in namespace: LabNamespace, of lab: Lab,
-    configuration: RouterConfiguration
+    configuration: String
   ) {
     self.software = software
     self.namespace = namespace
@@ -25,7 +26,7 @@ package struct LabRouter: Sendable {
   package func applySysctls() async throws {
     let interfaces = try await namespace.run(["ls", "/proc/sys/net/ipv4/conf"])
       .split(whereSeparator: \.isWhitespace)
-    for (pattern, value) in RouterConfiguration.sysctls {
+    for (pattern, value) in try RouterConfiguration.sysctls() {
       for key in Set(interfaces.map { pattern.replacing("*", with: $0) }) {
         try await namespace.setSysctl(key, value)
       }
@@ -73,16 +74,15 @@ package struct LabRouter: Sendable {
 
   private var command: LabCommand {
     var sandbox = Sandbox(root: rootDirectory)
-    let text = configuration.text(for: software)
     switch software {
     case .frr:
       sandbox.files = RouterSoftware.frrUserFiles.merging([
-        "/etc/frr/bgpd.conf": text, "/etc/frr/vtysh.conf": "", "/etc/frr/zebra.conf": "",
+        "/etc/frr/bgpd.conf": configuration, "/etc/frr/vtysh.conf": "", "/etc/frr/zebra.conf": "",
         "/etc/frr/bfdd.conf": "",
       ]) { $1 }
       sandbox.directories = ["/run/frr", "/var/tmp"]
     case .bird:
-      sandbox.files = ["/etc/bird/bird.conf": text]
+      sandbox.files = ["/etc/bird/bird.conf": configuration]
       sandbox.directories = ["/run/bird"]
     }
     return LabCommand(
@@ -100,7 +100,7 @@ package struct LabRouter: Sendable {
         """
         trap 'kill $(jobs -p)' EXIT
         for daemon in zebra bgpd bfdd; do
-          "$0/$daemon" -A 127.0.0.1 &
+          "$0/$daemon" -A 127.0.0.1 --log stdout --log-level informational &
           until [ -S "/run/frr/$daemon.vty" ] || ! kill -0 $!; do sleep 0.02; done
         done
         wait -n

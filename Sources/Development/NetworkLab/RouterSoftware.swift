@@ -29,24 +29,6 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
     }
   }
 
-  /// Returns the version line, such as `BIRD version 2.0.12` or `bgpd version 8.4.4`.
-  package func version() async throws -> String {
-    let command =
-      switch self {
-      case .frr: ["\(Self.frrDirectory)/bgpd", "--version"]
-      case .bird: ["bird", "--version"]
-      }
-    let result = try await CommandRunner.runUnchecked(command)
-    return String((result.output + result.error).split(separator: "\n").first ?? "")
-  }
-
-  /// Returns whether the router accepts a BGP session when BFD is configured but the neighbor does not run BFD.
-  /// FRR 10.2 and 10.3 reject such sessions.
-  package func isBFDOptional() async throws -> Bool {
-    let version = try await version()
-    return !["bgpd version 10.2", "bgpd version 10.3"].contains { version.hasPrefix($0) }
-  }
-
   static let frrDirectory = "/usr/lib/frr"
 
   /// The user, group and PAM files that FRR needs in a sandbox, keyed by path. FRR switches to the `frr` user, and

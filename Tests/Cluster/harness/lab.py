@@ -73,9 +73,6 @@ class Lab(contextlib.AbstractContextManager):
         self.on("router", f"ip address replace {self.host_address('router', 6)}/64 dev eth0 nodad")
         for version, prefix in ROUTED.items():
             self.on("client", f"ip route replace {prefix} via {self.host_address('router', version)}")
-            # Hash the five-tuple, like a hardware router. Otherwise, Linux reuses the hash of the sending socket, which changes
-            # with each retransmission timeout, so that a lost packet could move a connection to another node.
-            self.on("router", f"sysctl net.ipv{version}.fib_multipath_hash_{{fields=0x37,policy=3}}")
 
     def __exit__(self, *_):
         self.stop()

@@ -34,14 +34,14 @@ import Testing
         frame(.keepalive, port: 40_000), frame(.fin, port: 40_000), frame(.open, port: 40_001),
         frame(.open, port: 40_001, isFromNode: false), frame(.open, port: 40_001),
         frame(.fin, port: 40_001, isFromNode: false), frame(.open, port: 40_002),
-      ], with: router)
+      ], with: .v4(router))
     #expect(sessions.sessionCounts == [node: 2])
     #expect(sessions.overlappingNodes.isEmpty)
   }
 
   @Test func `A second concurrent session is detected`() {
     let sessions = CapturedSessions(
-      in: [frame(.open, port: 40_001), frame(.open, port: 40_002)], with: router)
+      in: [frame(.open, port: 40_001), frame(.open, port: 40_002)], with: .v4(router))
     #expect(sessions.overlappingNodes == [node])
   }
 
@@ -49,7 +49,7 @@ import Testing
     let complete = frame(.open, port: 40_001)
     for length in 0..<complete.bytes.count {
       let truncated = CapturedFrame(time: .zero, bytes: Array(complete.bytes.prefix(length)))
-      #expect(CapturedSessions(in: [truncated], with: router).sessionCounts.isEmpty)
+      #expect(CapturedSessions(in: [truncated], with: .v4(router)).sessionCounts.isEmpty)
     }
   }
 }

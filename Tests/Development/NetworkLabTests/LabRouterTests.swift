@@ -5,78 +5,36 @@ import Testing
 @testable import NetworkLab
 
 struct RouterConfigurationTests {
-  static func configuration(usesBFD: Bool) throws -> RouterConfiguration {
-    RouterConfiguration(
-      address: try #require(IPv4Address("192.0.2.1")), asn: 64512,
-      neighbors: [
-        .init(address: try #require(IPAddress("192.0.2.11")), asn: 64513),
-        .init(address: try #require(IPAddress("2001:db8::11")), asn: 64514),
-      ],
-      networks: [
-        try #require(CIDRBlock("198.51.100.1/32")), try #require(CIDRBlock("2001:db8:1::/64")),
-      ],
-      usesBFD: usesBFD)
+  private func read(_ path: String) throws -> String {
+    try LabFiles.read("\(LabFiles.checkoutDirectory)/\(path)")
   }
 
-  @Test func `FRR accepts routes from its neighbors and balances traffic between them`() throws {
-    #expect(
-      try Self.configuration(usesBFD: false).text(for: .frr) == """
-        log stdout informational
-        !
-        router bgp 64512
-         bgp router-id 192.0.2.1
-         ! By default, FRR accepts eBGP routes only with an import policy (RFC 8212).
-         no bgp ebgp-requires-policy
-         ! Use ECMP even if the nodes have different ASNs.
-         bgp bestpath as-path multipath-relax
-         no bgp network import-check
-         neighbor 192.0.2.11 remote-as 64513
-         neighbor 2001:db8::11 remote-as 64514
-         !
-         address-family ipv4 unicast
-          network 198.51.100.1/32
-          neighbor 192.0.2.11 activate
-          neighbor 2001:db8::11 activate
-         exit-address-family
-         !
-         address-family ipv6 unicast
-          network 2001:db8:1::/64
-          neighbor 192.0.2.11 activate
-          neighbor 2001:db8::11 activate
-         exit-address-family
-
-        """)
-  }
-
-  /// The samples are for users who set up a router for `samples/bgp.yaml`. The lab verifies that they work.
   @Test(arguments: RouterSoftware.allCases)
-  func `The samples match the configuration of lab routers`(software: RouterSoftware) throws {
+  func `A lab changes only the addresses and ASNs of a sample`(software: RouterSoftware) throws {
     let configuration = RouterConfiguration(
-      address: try #require(IPv4Address("192.0.2.1")), asn: 64512,
+      address: try #require(IPv4Address("203.0.113.1")), asn: 65002,
       neighbors: try (11...13).map {
-        .init(address: try #require(IPAddress("192.0.2.\($0)")), asn: 64513)
+        .init(address: try #require(IPAddress("203.0.113.\($0)")), asn: 65003)
       })
-    let directory = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-    let sample = try LabFiles.read("/\(directory)/samples/routers/\(software.rawValue).conf")
-    #expect(configuration.text(for: software) == sample)
+    let expected = try read("samples/routers/\(software.rawValue).conf")
+      .replacing("192.0.2.", with: "203.0.113.").replacing("6451", with: "6500")
+    #expect(try configuration.text(for: software) == expected)
   }
 
-  @Test func `The sample and the guide list the sysctls of lab routers`() throws {
-    let root = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-    for file in ["samples/routers/sysctl.conf", "docs/configuration/routers.md"] {
-      let lines = try LabFiles.read("/\(root)/\(file)").split(separator: "\n").map(String.init)
-      #expect(
-        lines.filter { $0.hasPrefix("net.") }
-          == RouterConfiguration.sysctls.map { "\($0.key) = \($0.value)" }, "\(file)")
-    }
+  @Test func `A lab applies every sysctl of the sample`() throws {
+    let settings = try read("samples/routers/sysctl.conf").split(separator: "\n").map(String.init)
+      .filter { !$0.hasPrefix("#") }
+    #expect(try RouterConfiguration.sysctls().map { "\($0.key) = \($0.value)" } == settings)
   }
 
-  @Test func `BFD is configured only when it is enabled`() throws {
-    for (software, line) in [
-      (RouterSoftware.frr, " neighbor 192.0.2.11 bfd\n"), (.bird, "  bfd on;\n"),
-    ] {
-      #expect(try Self.configuration(usesBFD: true).text(for: software).contains(line))
-      #expect(try !Self.configuration(usesBFD: false).text(for: software).contains("bfd"))
+  @Test func `The guide shows every sample in full`() throws {
+    let guide = try read("docs/configuration/routers.md")
+    let names = LabFiles.list("\(LabFiles.checkoutDirectory)/samples/routers")
+    #expect(!names.isEmpty)
+    for name in names {
+      let sample = try read("samples/routers/\(name)")
+      let isShown = guide.contains("```text\n\(sample)```\n")
+      #expect(isShown, "\(name)")
     }
   }
 
@@ -146,6 +104,8 @@ private struct RoutedTestNetwork: Sendable {
   let client: LabNamespace
   let router: LabRouter
   let nodes: [LabRouter]
+  /// The nodes as the router knows them, in the same order.
+  let neighbors: [RouterConfiguration.Neighbor]
   /// HTTP servers that respond with the name of their node.
   let servers: [LabCommand]
 
@@ -163,6 +123,7 @@ private struct RoutedTestNetwork: Sendable {
     client = try await host("client", 2).0
     let (hostNamespace, gateway) = try await host("router", 1)
     var nodes: [LabRouter] = []
+    var neighbors: [RouterConfiguration.Neighbor] = []
     var servers: [LabCommand] = []
     for (index, kind) in RouterSoftware.allCases.enumerated() {
       let (namespace, hostAddress) = try await host("node-\(index)", 11 + index)
@@ -175,29 +136,46 @@ private struct RoutedTestNetwork: Sendable {
         LabCommand(
           in: namespace, ["python3", "-m", "http.server", "--directory", directory, "80"],
           environment: ["PATH": "/usr/bin:/bin"]))
-      nodes.append(
-        LabRouter(
-          kind, in: namespace, of: lab,
-          configuration: .init(
-            address: hostAddress, asn: 64513 + UInt32(index),
-            neighbors: [.init(address: .v4(gateway), asn: 64512)],
-            networks: [CIDRBlock(address)])))
+      let asn = 64513 + UInt32(index)
+      let sample = try RouterConfiguration(
+        address: hostAddress, asn: asn, neighbors: [.init(address: .v4(gateway), asn: 64512)]
+      ).text(for: kind)
+      let configuration = Self.announcing(address, in: sample, for: kind)
+      nodes.append(LabRouter(kind, in: namespace, of: lab, configuration: configuration))
+      neighbors.append(.init(address: .v4(hostAddress), asn: asn))
     }
     self.nodes = nodes
+    self.neighbors = neighbors
     self.servers = servers
+    let configuration = RouterConfiguration(address: gateway, asn: 64512, neighbors: neighbors)
     router = LabRouter(
-      software, in: hostNamespace, of: lab,
-      configuration: .init(
-        address: gateway, asn: 64512,
-        neighbors: nodes.map {
-          .init(address: .v4($0.configuration.address), asn: $0.configuration.asn)
-        }))
+      software, in: hostNamespace, of: lab, configuration: try configuration.text(for: software))
     for member in nodes + [router] { try await member.applySysctls() }
     try await client.addRoute(to: CIDRBlock(address), via: .v4(gateway))
   }
 
+  /// Changes a router's configuration so that it announces an address of its loopback interface.
+  private static func announcing(
+    _ address: IPAddress, in configuration: String, for software: RouterSoftware
+  ) -> String {
+    switch software {
+    case .frr:
+      configuration.replacing(
+        " address-family ipv4 unicast\n",
+        with:
+          " no bgp network import-check\n address-family ipv4 unicast\n  network \(address)/32\n")
+    case .bird:
+      configuration.replacing("export none", with: "export where source = RTS_STATIC")
+        + "protocol static { ipv4 { preference 250; }; route \(address)/32 blackhole; }\n"
+    }
+  }
+
   func waitForNextHops(_ expected: [LabRouter]) async throws {
-    let addresses = Set(expected.map { IPAddress.v4($0.configuration.address) })
+    let labels = expected.map(\.namespace.label)
+    let addresses = Set(
+      zip(nodes, neighbors).compactMap { node, neighbor in
+        labels.contains(node.namespace.label) ? neighbor.address : nil
+      })
     while try await router.nextHops(of: address) != addresses {
       try await Task.sleep(for: .milliseconds(50))
     }
