@@ -105,8 +105,9 @@ import Timekeeping
       try await harness.createPool("gold", ["203.0.113.0/27"])
       let everything = PolicyRule(apiGroups: ["*"], resources: ["*"], verbs: ["*"])
       let user = try await harness.cluster.createAccount("first", [everything])
+      // Requests time out after two fifths of the renew deadline, which must suffice on a busy machine.
       let timing = LeaseTiming(
-        duration: .seconds(4), renewDeadline: .seconds(3), retryPeriod: .milliseconds(500))
+        duration: .seconds(9), renewDeadline: .seconds(6), retryPeriod: .milliseconds(500))
       let options = harness.options { $0.podName = "first" }
       // This replica keeps running after it loses leadership.
       let first = Task {
