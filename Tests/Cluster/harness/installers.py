@@ -90,7 +90,7 @@ def remove_unused_parts(api):
     unused_rule = re.compile(
         r"frrconfigurations|frrnodestates|frr-k8s|egressips|infrastructures|podmonitors|\['metallb-node-failure'\]"
     )
-    for key, item in objects(api, [*NAMESPACED_KINDS, *CLUSTER_KINDS]).items():
+    for key, item in objects(api, ["ServiceAccount", *NAMESPACED_KINDS, *CLUSTER_KINDS]).items():
         kind, name = key.split("/")
         if is_unused(key) and key != "NetworkPolicy/controller":
             api.delete(kind, name, NAMESPACE)
