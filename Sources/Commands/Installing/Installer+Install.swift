@@ -79,6 +79,7 @@ extension Installer {
     let installation = try plan.installation()
     let written = try plan.objectsToApply()
     for object in written {
+      if !plan.appliesManifest { try await removeOtherWebhooks(from: object) }
       try await apply(object)
       if !plan.appliesManifest { reportSuccess("restored \(object)") }
     }
@@ -95,6 +96,25 @@ extension Installer {
     let pods = try await objects(
       Pod.resource, in: installation.namespace, selector: "app=metallb,component=operator")
     for pod in pods { try await delete(Pod.resource, pod.metadata.namespacedName) }
+  }
+
+  /// Removes the webhooks that another manifest has added to an object. They would remain after an apply, although
+  /// nothing serves them.
+  private func removeOtherWebhooks(from object: RenderedObject) async throws {
+    var patch: JSONValue = [:]
+    if let webhooks = object.value["webhooks"]?.arrayValue {
+      guard let stored = try await find(object)?["webhooks"]?.arrayValue else { return }
+      let names = webhooks.map { $0["name"] }
+      patch["webhooks"] = .array(stored.filter { names.contains($0["name"]) })
+    } else if object.resource == InstalledCRD.resource,
+      object.value[path: ["spec", "conversion"]] == nil
+    {
+      guard try await find(object)?[path: ["spec", "conversion", "webhook"]] != nil else { return }
+      patch["spec"] = ["conversion": .null]
+    } else {
+      return
+    }
+    _ = try await client.patch(object.resource, object.name.name, .merge(patch))
   }
 
   private func deployWorkloads(_ plan: InstallPlan) async throws {

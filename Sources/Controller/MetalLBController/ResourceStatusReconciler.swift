@@ -100,11 +100,17 @@ final class ResourceStatusReconciler: SingletonReconciler {
     return nextRetry.map { .requeue(after: $0 - now) } ?? .done
   }
 
+  /// Returns whether the kind's CRD has recently rejected the conditions.
+  private func lacksConditions(_ kind: ResourceKind) -> Bool {
+    schemaRetryTimes.withLock { $0[kind] }.map { time.now < $0 } ?? false
+  }
+
   private func addingReadiness<R: ConfigurationResource>(
     to status: R.Status?, of object: R, from report: ReadinessReport
   ) -> R.Status? {
-    let isPaused = schemaRetryTimes.withLock { $0[R.resource] }.map { time.now < $0 } ?? false
-    guard !isPaused, let readiness = report.readiness(of: object) else { return status }
+    guard !lacksConditions(R.resource), let readiness = report.readiness(of: object) else {
+      return status
+    }
     var status = status ?? R.Status()
     status.record(readiness, generation: object.metadata.generation, now: time.wallClock)
     return status
@@ -115,16 +121,19 @@ final class ResourceStatusReconciler: SingletonReconciler {
     var object = object
     object.status = status
     let permission = R.resource == IPAddressPool.resource ? poolPermission : otherPermission
+    // Any write makes the API server store the object without the fields that its CRD lacks, including those of the spec.
+    // With strict validation, upstream's CRDs reject the conditions instead.
+    let isStrict = status?.conditions != nil && !lacksConditions(R.resource)
+    let options = WriteOptions(fieldValidation: isStrict ? "Strict" : nil)
     do {
       let result = try await permission.run {
-        let stored = try await client.updateConfigurationStatus(object)
-        let wasDropped = status?.conditions != nil && stored.status?.conditions == nil
-        if wasDropped {
-          schemaRetryTimes.withLock { $0[R.resource] = time.now + Self.schemaRetryInterval }
-        }
+        _ = try await client.updateConfigurationStatus(object, options: options)
         return .done
       }
       if case .requeue(let delay) = result { trigger.schedule(after: delay) }
+    } catch let error as KubernetesError where isStrict && error.failure == .badRequest {
+      schemaRetryTimes.withLock { $0[R.resource] = time.now + Self.schemaRetryInterval }
+      trigger.schedule()
     } catch let error as KubernetesError where error.isNotFound {
       return  // The object has been deleted.
     } catch let error as KubernetesError where error.isConflict {

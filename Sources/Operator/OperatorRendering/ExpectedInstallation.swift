@@ -107,7 +107,11 @@ package struct ExpectedInstallation: Sendable {
       return "the subject \(account)"
     }
     if let webhooks = object.value["webhooks"]?.arrayValue {
-      let registered = (stored["webhooks"]?.arrayValue ?? []).map { $0["name"] }
+      let service = ["clientConfig", "service", "name"]
+      let expected = affixes(webhooks.first?[path: service]?.stringValue ?? "")
+      // Upstream 0.13 registers the same names for another Service.
+      let registered = (stored["webhooks"]?.arrayValue ?? [])
+        .filter { [nil, expected].contains($0[path: service]?.stringValue) }.map { $0["name"] }
       return webhooks.first { !registered.contains($0["name"]) }
         .map { "the webhook \($0["name"]?.stringValue ?? "")" }
     }

@@ -20,6 +20,7 @@ def test_services_stay_announced_and_install_repairs_the_installation(lab, insta
     cli = installation.cli
     manifest = UPSTREAM / directory / "metallb-native.yaml"
     services = installation.serve()
+    peer = api.get("BGPPeer", "router")["spec"]
 
     def restart_speakers():
         installation.replace_speakers()
@@ -32,13 +33,17 @@ def test_services_stay_announced_and_install_repairs_the_installation(lab, insta
     restart_speakers()
     cli.wait_for_problem("IncompleteInstallation", "ipaddresspools.metallb.io")
 
-    cli.expect("install", "restored ", "MetalLB is ready.")
+    cli.expect("install", "restored ")
     installation.wait_until_available()
     restart_speakers()
     wait_until_serving(services.addresses + installation.expose("new", "layer2"))
     wait_until(lambda: api.get("IPAddressPool", "layer2")["status"].get("assignedIPv4") == 2, "the pool counts its addresses")
     assert api.wait_for_addresses("web") + api.wait_for_addresses("routed") == services.addresses
-    assert "IncompleteInstallation" not in cli.expect("status --wait 2m -o json")
+    assert api.get("BGPPeer", "router")["spec"] == peer
+    assert api.get("CustomResourceDefinition", "addresspools.metallb.io")["spec"]["conversion"] == {"strategy": "None"}
+    cli.expect("status --wait 2m")
+    # The lab's BGP pool has documentation addresses.
+    assert [problem["reason"] for problem in cli.report("status")["problems"]] == ["DocumentationAddress"]
 
     reset(lab, keeps_operator=False)
     run(["kubectl", "delete", "--ignore-not-found", "-f", manifest])
