@@ -170,7 +170,7 @@ package struct ConfigurationState: KubernetesResource {
     /// The messages of the failing conditions, one per line.
     package var errorSummary: String?
     package var conditions: [Condition]?
-    /// The errors and warnings of the conditions as data. Read them through ``ConfigurationState/problems``.
+    /// The errors and warnings of the conditions as data. Read them through `ConfigurationState.problems`.
     package var problems: [Problem]?
     package var extensions: Extensions?
 
