@@ -33,7 +33,7 @@ package struct ClusterSnapshot: Sendable {
   package var nodes: [Node]?
   /// All Pods in MetalLB's namespace, or nil if they cannot be read.
   var pods: [Pod]? { didSet { indexSpeakers() } }
-  /// The speaker Pods without those that have exited for good, or nil if they cannot be read.
+  /// The speaker Pods that have not terminated, or nil if the Pods cannot be read.
   private(set) var speakers: [Pod]?
   private var speakersByNode: [String: Pod] = [:]
   var layer2Statuses: ReadResult<[ServiceL2Status]>

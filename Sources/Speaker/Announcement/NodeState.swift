@@ -112,7 +112,7 @@ package struct NodeState: Sendable, Hashable {
 }
 
 extension NodeCondition {
-  /// Whether the kubelet reports that the node is shutting down. It says so only in the message of the `Ready`
+  /// Whether the kubelet reports that the node is shutting down. This appears only in the message of the `Ready`
   /// condition, which also lists its other errors.
   package var reportsShutdown: Bool {
     type == "Ready" && message?.contains("node is shutting down") == true

@@ -30,7 +30,7 @@ package struct ComponentPod: Sendable {
 }
 
 extension ClusterSnapshot {
-  /// The Pods of MetalLB's components, sorted by name. Pods that have exited for good are omitted, and so are the unready
+  /// The Pods of MetalLB's components, sorted by name. Terminated Pods are omitted, and so are the unready
   /// Pods of a deleted workload.
   package var componentPods: [ComponentPod] {
     let unreadyNodes = Set(knownNodes.filter { !$0.isReady }.map(\.metadata.name))

@@ -113,7 +113,7 @@ extension Pod {
   /// The version of the component's image.
   package var imageVersion: String? { spec?.componentVersion }
 
-  /// Returns whether the Pod has exited for good, as after an eviction. Kubernetes can keep such a Pod for months.
+  /// Returns whether the Pod has terminated, for example after an eviction. Kubernetes can keep such a Pod for months.
   func isLeftover(now: Timestamp) -> Bool {
     let isStopping = metadata.deletionTimestamp != nil && isStartingOrStopping(now: now)
     return hasExited && !isStopping
