@@ -21,7 +21,7 @@ extension ClusterReader {
       objects.namespacePods = try await list(Pod.self, in: name.namespace, reportsFailure: false)
         .value
     }
-    if let owner = cluster.owners(of: objects).nodes.first?.name {
+    if let owner = AnnouncementModel(cluster).owners(of: objects).nodes.first?.name {
       objects.ownerNodePods = try await list(
         Pod.self, options: ListOptions(fieldSelector: "spec.nodeName=\(owner)"),
         reportsFailure: false

@@ -17,7 +17,7 @@ extension Inspector {
     async let found = reader.servicesUsingAddresses()
     var cluster = try await withoutProbes.readSnapshot(using: reader)
     let services = try await found.items
-    let announced = cluster.announcements.reportedLayer2Owners.keys
+    let announced = AnnouncementModel(cluster).reportedLayer2Owners.keys
     let endpoints = try await reader.endpoints(
       of: services.map(\.namespacedName).filter { announced.contains($0) })
     cluster.copyReadFailures(from: reader)

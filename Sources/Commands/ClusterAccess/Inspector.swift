@@ -135,7 +135,7 @@ package struct Inspector: Sendable {
     /// The nodes on the Service's traffic path: the layer 2 owners and the nodes with endpoints.
     var trafficPathNodes: [Set<String>] {
       [
-        Set(cluster.owners(of: service).nodes.map(\.name)),
+        Set(AnnouncementModel(cluster).owners(of: service).nodes.map(\.name)),
         UsableEndpoints(service.endpointSlices ?? []).nodes,
       ]
     }
@@ -276,7 +276,7 @@ package struct Inspector: Sendable {
     let advertisements = observation.addressChecker.pool?.l2Advertisements(
       selecting: service.service)
     var probers: [String] = []
-    var ingress = cluster.owners(of: service).nodes.map(\.name)
+    var ingress = AnnouncementModel(cluster).owners(of: service).nodes.map(\.name)
     if advertisements?.isEmpty != true {
       let owner = ingress.first
       let order = (try? cluster.eligibility(of: service).order) ?? []

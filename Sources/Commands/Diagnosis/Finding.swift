@@ -94,3 +94,7 @@ package struct Finding: Sendable, Hashable {
   /// The affected nodes.
   package var nodes: [String] { affects.compactMap(\.node).groups(by: \.self).map(\.cause) }
 }
+
+extension [Finding] {
+  var failuresFirst: [Finding] { filter { $0.state == .failed } + filter { $0.state != .failed } }
+}

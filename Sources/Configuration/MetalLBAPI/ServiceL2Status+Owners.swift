@@ -22,11 +22,11 @@ extension [ServiceL2Status] {
 
   /// Whether two nodes claim the same address. All objects must be for the same Service.
   package var hasConflictingOwners: Bool {
-    let nodes = Set(compactMap(\.nodeName))
+    let nodes = Set(compactMap(\.reportingNode))
     guard nodes.count > 1 else { return false }
     var claimed: [String: String] = [:]
     for object in self {
-      let node = object.nodeName ?? ""
+      let node = object.reportingNode ?? ""
       guard let addresses = object.status?.extensions?.addresses else { return true }
       for owned in addresses {
         if let other = claimed.updateValue(node, forKey: owned.address), other != node {
@@ -52,7 +52,8 @@ extension [ServiceL2Status] {
 }
 
 extension ServiceL2Status {
-  fileprivate var nodeName: String? { status?.node ?? metadata.labels[StatusLabel.node] }
+  /// The node that wrote the object.
+  package var reportingNode: String? { status?.node ?? metadata.labels[StatusLabel.node] }
 }
 
 /// An address of one Service.

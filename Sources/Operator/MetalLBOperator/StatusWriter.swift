@@ -7,13 +7,21 @@ import Timekeeping
 
 /// Writes the status conditions of MetalLB resources and AddressPools, skipping writes that would change nothing.
 final class StatusWriter: Sendable {
+  /// A status as sent and as stored by the API server. The conditions differ if admission changes the status or another
+  /// client adds conditions.
+  private struct Write {
+    var sent: [Condition]
+    var stored: [Condition]
+    /// The value of `conflictsWith`, if it was not stored because the CRD lacks the field.
+    var droppedConflicts: [String]?
+  }
+
   private let client: APIClient
   private let time: TimeSource
   /// The pending writes, keyed by object UID.
   private let pendingWrites = Mutex(PendingWrites<String, LiveObject>())
-  /// The conditions from the last write, both as sent and as stored by the API server, keyed by object UID. The two
-  /// differ if admission changes the status or another client adds conditions.
-  private let lastWrites = Mutex<[String: (sent: [Condition], stored: [Condition])]>([:])
+  /// The last writes, keyed by object UID.
+  private let lastWrites = Mutex<[String: Write]>([:])
 
   init(client: APIClient, time: TimeSource) {
     self.client = client
@@ -40,7 +48,8 @@ final class StatusWriter: Sendable {
     let last = lastWrites.withLock { $0[uid] }
     let previous = last.flatMap { $0.stored == stored ? $0.sent : nil } ?? stored
     let conditions = make(previous, time.wallClock)
-    guard conditions != previous || conflictsWith.new != conflictsWith.old else { return nil }
+    let previousConflicts = conflictsWith.old ?? last?.droppedConflicts
+    guard conditions != previous || conflictsWith.new != previousConflicts else { return nil }
     let value: JSONValue = [
       "apiVersion": .string(R.resource.apiVersion),
       "kind": .string(R.resource.kind),
@@ -56,7 +65,11 @@ final class StatusWriter: Sendable {
         value, R.resource, observedGeneration: observedGeneration, conflictsWith: conflictsWith.new)
       let written = try LiveObject(response)
       let result = try written.conditions
-      lastWrites.withLock { $0[uid] = (conditions, result) }
+      let storesConflicts = response["status"]?["conflictsWith"]?.arrayValue != nil
+      let write = Write(
+        sent: conditions, stored: result,
+        droppedConflicts: storesConflicts ? nil : conflictsWith.new)
+      lastWrites.withLock { $0[uid] = write }
       pendingWrites.withLock { _ = $0.finishWrite(of: uid, written: written) }
     } catch {
       pendingWrites.withLock { _ = $0.recordFailedWrite(of: uid) }

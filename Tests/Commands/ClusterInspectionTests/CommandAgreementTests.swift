@@ -128,6 +128,20 @@ import Testing
     }
   }
 
+  @Test(arguments: ["worker-1", "worker-2", "worker-3"])
+  func `explain says when an event names another owner than status`(node: String) throws {
+    var event = Event(metadata: ObjectMeta(name: "e"), involvedObject: ObjectReference())
+    event.reason = "nodeAssigned"
+    event.message = #"announcing from node "\#(node)" with protocol "layer2""#
+    let shop = ShopCluster {
+      $0.layer2Owners = nil
+      $0.events = [event]
+    }
+    let check = try #require(shop.explain().checks.first { $0.step == .owner })
+    #expect(check.message.hasPrefix(node))
+    #expect(check.message.contains("status assumes worker-2") == (node != "worker-2"))
+  }
+
   @Test func `The speakers decide whether a node that is not ready still announces`() {
     let shop = ShopCluster { $0.nodes[1].status?.conditions = [] }
     func announcers(members: [String]?) -> Fact<Set<String>> {
@@ -135,7 +149,7 @@ import Testing
       cluster.reportedNodes = members?.map {
         .init(name: $0, speaker: "running", unservedTraffic: [], metadata: "")
       }
-      return cluster.announcements[shop.serviceObjects].announcers(.layer2)
+      return AnnouncementModel(cluster)[shop.serviceObjects].announcers(.layer2)
     }
     #expect(announcers(members: nil) == .unknown)
     #expect(announcers(members: ["worker-1"]) == .observed([]))
@@ -144,6 +158,27 @@ import Testing
     #expect(
       DrainPlan("worker-2", services: [shop.service], endpoints: [:], in: shop.snapshot)
         .isInconclusive)
+  }
+
+  @Test(arguments: [NodeState.Speaker.absent, .starting, .running, .restarting, .unreachable])
+  func `A ready node that the speakers have lost is not a BGP successor`(speaker: NodeState.Speaker)
+  {
+    let names = ["worker-1", "worker-2"]
+    var shop = ShopCluster()
+    shop.configureBGP()
+    shop.sessions = names.map { ShopCluster.session(.established, on: $0) }
+    shop.bgpStatuses = names.map {
+      ServiceBGPStatus(
+        metadata: ObjectMeta(name: $0),
+        status: .init(node: $0, serviceName: "web", serviceNamespace: "shop", peers: ["router-a"]))
+    }
+    var cluster = shop.snapshot
+    var view = cluster.view
+    view.nodes["worker-1"]?.speaker = speaker
+    cluster.reportedNodes = view.response
+    let plan = DrainPlan("worker-2", services: [shop.service], endpoints: [:], in: cluster)
+    let successors = speaker == .absent ? [] : ["worker-1"]
+    #expect(plan.rows.map(\.nextNodes) == [successors])
   }
 
   @Test func `A drain is not approved while the node's speaker restarts`() {
@@ -172,7 +207,7 @@ import Testing
     newer.metadata.creationTimestamp = ShopCluster.now
     let shop = ShopCluster { $0.speakers.append(newer) }
     #expect(
-      shop.snapshot.announcements[shop.serviceObjects].announcers(.layer2)
+      AnnouncementModel(shop.snapshot)[shop.serviceObjects].announcers(.layer2)
         == .observed(["worker-2"]))
   }
 

@@ -281,7 +281,7 @@ import Testing
     event.firstTimestamp = ShopCluster.now.advanced(by: .seconds(-120))
     func owners(_ events: [Event]) -> Layer2Owners {
       let shop = ShopCluster { ($0.layer2Owners, $0.events) = (nil, events) }
-      let owners = shop.snapshot.owners(of: shop.serviceObjects)
+      let owners = AnnouncementModel(shop.snapshot).owners(of: shop.serviceObjects)
       let check = shop.explain().checks.first { $0.step == .owner }
       #expect(check?.message.hasPrefix(owners.nodes.first?.name ?? "-") == true)
       return owners

@@ -97,6 +97,7 @@ struct ShopCluster {
       "terminated": ["reason": .string(reason), "exitCode": 137, "finishedAt": .string(time)]
     ]
     var pod = speaker(on: node, isReady: isReady)
+    pod.spec?.containers?[0].name = container.name
     pod.status?.containerStatuses = [container]
     return pod
   }

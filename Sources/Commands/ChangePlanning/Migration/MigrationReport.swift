@@ -56,7 +56,7 @@ package struct MigrationReport: Sendable {
       loadBalancerClass: migrated.loadBalancerClass ?? "")
     addressChanges = plan.changes
     let inventory = ServiceInventory(services, in: cluster)
-    let owners = cluster.announcements.reportedLayer2Owners
+    let owners = AnnouncementModel(cluster).reportedLayer2Owners
     let handled = Set(ServiceInventory(services, in: migrated).rows.map(\.name))
     for row in inventory.rows where !row.addresses.isEmpty {
       serviceCount += 1

@@ -61,9 +61,10 @@ package struct DrainPlan: Sendable {
     view.members.remove(node)
     let before = cluster.recordedOwners(of: services, endpoints: endpoints, in: current)
     let after = cluster.recordedOwners(of: services, endpoints: endpoints, in: view)
-    let model = cluster.announcements
+    let model = AnnouncementModel(cluster)
     // A node keeps its addresses while its speaker restarts, although no current status object shows that.
     let isRestarting = model.health[node] != .up && cluster.restartingSpeakerNodes.contains(node)
+    let suspectedNodes = cluster.suspectedNodes
     let fullView = cluster.viewWithAllSpeakers
     for service in services.sorted(by: { $0.namespacedName < $1.namespacedName }) {
       let name = service.namespacedName
@@ -116,12 +117,14 @@ package struct DrainPlan: Sendable {
       guard !bgp.isEmpty else { continue }
       var next = Set(announcers(.bgp))
       guard next.remove(node) != nil else { continue }
+      next.subtract(suspectedNodes)
       // If `maxNextHops` limits the number of advertising nodes, a standby node takes over. So does a node with a
       // lower rank for a shared address.
       if next.isEmpty,
         eligible.sharingRanks != nil || bgp.contains(where: { $0.maxNextHops != nil })
       {
         next = Set(BGPEligibility(of: service, endpoints[name], in: cluster, view).peersByNode.keys)
+          .subtracting(suspectedNodes)
       }
       rows.append(
         Row(

@@ -60,6 +60,15 @@ extension ClusterSnapshot {
     return table
   }
 
+  /// The nodes that look healthy to Kubernetes, but that the speakers have lost, other than through a restart.
+  ///
+  /// Kubernetes takes about 50 seconds to notice a dead node. If only gossip has failed, the node still has its routes.
+  package var suspectedNodes: Set<String> {
+    guard let reportedNodes else { return [] }
+    return liveSpeakerNodes.subtracting(reportedNodes.map(\.name)).subtracting(
+      restartingSpeakerNodes)
+  }
+
   /// Adopts the view of the nodes that has the most members, because a partitioned speaker sees only some of them.
   ///
   /// - Parameter responses: The speakers' responses, keyed by node name. If none has a view, nothing changes.
@@ -83,7 +92,8 @@ extension ClusterSnapshot {
       let expectsPod = canReadPods && components?[.speaker] != nil
       return expectsPod ? .speakerStopped(keepsRoutes: false) : .up
     }
-    let container = pod.status?.containerStatuses?.first { $0.name.hasSuffix("speaker") }
+    let name = pod.spec?.container(of: .speaker)?.name
+    let container = pod.status?.containerStatuses?.first { $0.name == name }
     guard let state = container?.state, state["running"] == nil else { return .up }
     return .speakerStopped(keepsRoutes: pod.spec?.bgpType?.hasPrefix("frr") == true)
   }

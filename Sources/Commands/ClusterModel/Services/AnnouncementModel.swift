@@ -10,7 +10,7 @@ package enum AnnouncementProtocol: String, Sendable, Hashable, CaseIterable {
 /// The nodes that announce each Service. All commands get them from here, so they agree, and none counts a dead node.
 ///
 /// ```swift
-/// let model = cluster.announcements
+/// let model = AnnouncementModel(cluster)
 /// model[service, endpoints].announcers(.bgp)
 /// ```
 package struct AnnouncementModel: Sendable {
@@ -21,7 +21,8 @@ package struct AnnouncementModel: Sendable {
   let bgpStatuses: [NamespacedName?: [ServiceBGPStatus]]
   let downPeersByNode: [String: Set<String>]
 
-  fileprivate init(_ cluster: ClusterSnapshot) {
+  /// Indexes all status objects and sessions, which takes linear time. Create one model for a snapshot, and pass it on.
+  package init(_ cluster: ClusterSnapshot) {
     self.cluster = cluster
     health = cluster.nodeHealth
     view = cluster.view
@@ -98,9 +99,6 @@ package struct AnnouncementModel: Sendable {
 }
 
 extension ClusterSnapshot {
-  /// The announcements of all Services. Creating the model takes time linear in the number of status objects.
-  package var announcements: AnnouncementModel { AnnouncementModel(self) }
-
   /// Returns whether the cluster serves the protocol's status objects, and they could be read.
   package func hasStatusObjects(for announcementProtocol: AnnouncementProtocol) -> Bool {
     switch announcementProtocol {
@@ -114,7 +112,5 @@ extension ClusterSnapshot {
 }
 
 extension ServiceL2Status {
-  var reportingNode: String? { status?.node ?? node }
-
   func health(in table: NodeHealthTable) -> NodeHealth { reportingNode.map { table[$0] } ?? .down }
 }

@@ -56,18 +56,19 @@ package struct Layer2Owners: Sendable, Hashable {
   }
 }
 
-extension ClusterSnapshot {
-  /// Returns the layer 2 owners of one Service. For many Services, use ``announcements``.
+extension AnnouncementModel {
+  /// Returns the layer 2 owners of a Service. Without status objects, its events take precedence over the election.
   package func owners(of service: ServiceObjects) -> Layer2Owners {
-    let model = announcements
-    if !hasStatusObjects(for: .layer2), let (node, since) = service.lastAssignedNode,
-      model.health[node].canAnnounce(.layer2)
+    if !cluster.hasStatusObjects(for: .layer2), let (node, since) = service.lastAssignedNode,
+      health[node].canAnnounce(.layer2)
     {
       return Layer2Owners(evidence: .event, nodes: [.init(name: node, since: since)])
     }
-    return model[service].layer2Owners
+    return self[service].layer2Owners
   }
+}
 
+extension ClusterSnapshot {
   /// Ranks all nodes for a Service according to the speakers' rules.
   ///
   /// - Throws: The reason why no node is eligible to announce the Service.

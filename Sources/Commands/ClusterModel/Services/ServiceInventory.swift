@@ -99,7 +99,7 @@ package struct ServiceInventory: Sendable {
     convergence.adopt(services)
     convergence.now = nil
     self.convergence = convergence
-    let model = cluster.announcements
+    let model = AnnouncementModel(cluster)
     infersAnnouncers = cluster.infersAnnouncers
     let order = handled.indices.map { (name: handled[$0].namespacedName, index: $0) }
       .sorted { $0.name < $1.name }
@@ -170,7 +170,7 @@ package struct ServiceInventory: Sendable {
   package mutating func applyEndpoints(
     _ endpoints: [NamespacedName: UsableEndpoints], in cluster: ClusterSnapshot
   ) {
-    let model = cluster.announcements
+    let model = AnnouncementModel(cluster)
     let view = model.view
     let fullView = cluster.viewWithAllSpeakers
     let restartingNodes = cluster.restartingSpeakerNodes

@@ -7,7 +7,7 @@ import NetworkAddresses
 /// Finds address conflicts, failed BGP sessions, gossip partitions and problems with the platform.
 extension ClusterRules {
   func multipleOwnerProblems() -> [Finding] {
-    let contested = cluster.announcements.reportedLayer2Owners.filter(\.value.isContested)
+    let contested = AnnouncementModel(cluster).reportedLayer2Owners.filter(\.value.isContested)
     let groups = contested.sorted { $0.key < $1.key }.groups { $0.value.nodes.map(\.name).sorted() }
     return groups.map { nodes, members in
       let services = members.map(\.key)

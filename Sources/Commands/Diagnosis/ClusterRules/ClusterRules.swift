@@ -46,8 +46,7 @@ package struct ClusterRules {
     guard !cluster.isUninstalled else { return [notInstalledProblem] }
     let all = addingUnannouncedServices(to: rules.flatMap { $0() })
     let index = CauseIndex(all)
-    let causes = all.filter { index.cause(of: $0) == nil }
-    return causes.filter { $0.state == .failed } + causes.filter { $0.state != .failed }
+    return all.filter { index.cause(of: $0) == nil }.failuresFirst
   }
 
   /// Returns the unmet prerequisite that keeps all Pods of a component from starting, or nil if there is none.

@@ -192,8 +192,11 @@ extension ServiceChecker {
       return Finding(
         at: .owner, .ok, "\(owner.name) (computed from the election rules)\(successors)")
     case .event:
+      // The other commands do not read events, so name their answer too.
+      let elected = announcements[service].announcers(.layer2).names.first { $0 != owner.name }
+      let note = elected.map { "; status assumes \($0) from the election rules" } ?? ""
       return Finding(
-        at: .owner, .ok, "\(owner.name)\(since), according to the latest event\(successors)")
+        at: .owner, .ok, "\(owner.name)\(since), according to the latest event\(note)\(successors)")
     case .status: break
     }
     guard !owners.isTakeoverInProgress else {

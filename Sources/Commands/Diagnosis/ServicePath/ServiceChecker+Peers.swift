@@ -31,7 +31,7 @@ extension ServiceChecker {
     }
     let report = SessionReport(cluster, responses: probeReport.responses)
     let eligibility = BGPEligibility(of: service, in: cluster)
-    let announcement = cluster.announcements[service]
+    let announcement = announcements[service]
     sessions = eligibility.sessions(in: report)
     let selectedPeers = peers.filter { peer in advertisements.contains { $0.selectsPeer(peer.name) }
     }

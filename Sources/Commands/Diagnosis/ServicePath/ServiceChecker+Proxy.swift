@@ -38,7 +38,7 @@ extension ServiceChecker {
   /// Reports kube-proxy failures on the announcing nodes. A failure makes the result inconclusive even if a test
   /// connection succeeded, because that connection may have used another node or a stale rule.
   func proxyChecks(on nodes: [String]) -> [Finding] {
-    clusterFindings(at: .dataPlane, about: nodes.map { .node($0) }).prefix(3).map { finding in
+    proxyProblems.filter { $0.nodes.contains(where: nodes.contains) }.prefix(3).map { finding in
       var finding = finding
       if finding.state == .failed { finding.headline = finding.message }
       finding.state = .warning

@@ -67,7 +67,7 @@ extension ServiceChecker {
     let text = "the speaker on \(nodes.formattedList()) does not respond"
     // With BGP, one working node is enough.
     let hasOtherAnnouncer = sessions.contains { probeReport.responses[$0.node] != nil }
-    let includesOwner = cluster.owners(of: service).nodes.contains { nodes.contains($0.name) }
+    let includesOwner = announcements.owners(of: service).nodes.contains { nodes.contains($0.name) }
     // A client can connect with a cached MAC address although no node replies to ARP.
     let mayBeCause = (includesOwner || !hasOtherAnnouncer) && (lacksReply || !isReachable())
     // The error of a session is more precise.

@@ -7,12 +7,15 @@ import NetworkAddresses
 struct ServiceChecker {
   let service: ServiceObjects
   let cluster: ClusterSnapshot
+  let announcements: AnnouncementModel
   let addressChecker: AddressChecker
   let probeReport: ProbeReport
   let commands: CommandBuilder
   var nodeOutcomes: [(name: String, outcome: String)] = []
   var sessions: [SessionReport.Session] = []
   var isConverging = false
+  /// The kube-proxy findings of `status` for all nodes. They are computed when the network checks start.
+  var proxyProblems: [Finding] = []
 
   var formattedAddresses: String { addressChecker.addresses.map(\.description).formattedList() }
   var namespace: String { service.name.namespace }
@@ -23,11 +26,6 @@ struct ServiceChecker {
   }
 
   var rules: ClusterRules { ClusterRules(cluster: cluster, commands: commands) }
-
-  /// Returns the findings of `status` that belong to a step and affect something on the Service's path.
-  func clusterFindings(at step: Finding.Step, about path: [FindingSubject]) -> [Finding] {
-    rules.findings().filter { $0.step == step && $0.affects.contains(where: path.contains) }
-  }
 
   /// Reports that a step cannot be checked because the given resource kinds are unreadable.
   func readFailureCheck(_ step: Finding.Step, _ objects: String, _ kinds: ResourceKind...)
@@ -72,6 +70,7 @@ struct ServiceChecker {
   }
 
   private mutating func networkChecks() -> [Finding] {
+    proxyProblems = rules.proxyProblems().failuresFirst
     let mayUseLayer2 = addressChecker.pool == nil || !l2Advertisements.isEmpty
     var checks: [Finding] = []
     if mayUseLayer2 { checks += layer2Checks() }
@@ -95,7 +94,7 @@ struct ServiceChecker {
   private mutating func layer2Checks() -> [Finding] {
     let (nodes, eligibility) = checkEligibleNodes()
     guard nodes.state != .failed else { return [nodes, Finding(at: .owner, .skipped, "")] }
-    let owners = cluster.owners(of: service)
+    let owners = announcements.owners(of: service)
     let owner = checkOwner(owners, eligibility: eligibility)
     guard owner.state != .failed else { return [nodes, owner] }
     let moved = owners.previousOwner.map { Finding(at: .moved, .ok, $0.text(now: cluster.now)) }
