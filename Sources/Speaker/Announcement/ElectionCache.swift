@@ -89,6 +89,10 @@ package struct ElectionCache: Sendable {
     groups = groups.filter { $0.value.viewGeneration >= viewGeneration - 2 }
   }
 
+  mutating func removeGroups(exceptOfPools pools: Set<String>) {
+    groups = groups.filter { pools.contains($0.key.pool) }
+  }
+
   mutating func removeLeader(of address: IPAddress) { leaders[address] = nil }
 
   /// Evicts the groups without a cached leader if most groups are unused. With `externalTrafficPolicy: Local`, groups

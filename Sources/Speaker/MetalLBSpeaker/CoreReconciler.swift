@@ -189,6 +189,9 @@ actor CoreReconciler: Reconciler {
     case .wake(let deadline):
       queue.add(.timer, after: max(.zero, deadline - time.now), priority: Self.urgent)
     case .nodesChanged(let affectsCandidates): publishNodes(affectsCandidates: affectsCandidates)
+    case .poolsChanged:
+      configureBackends()
+      publishNodes(affectsCandidates: false)
     case .shutdown(let step): shutdownSteps.continuation.yield(step)
     case .layer2Changed(let service, let change):
       layer2.record(change, of: service)
@@ -221,15 +224,15 @@ actor CoreReconciler: Reconciler {
     core.serviceChanges.send(service)
   }
 
+  private func configureBackends() {
+    layer2.backend.setNamedInterfaces(core.read { $0.configuration.namedInterfaces })
+    if let view = core.view { bgp?.updatePeers(from: view) }
+  }
+
   private func publishNodes(affectsCandidates: Bool) {
-    if affectsCandidates {
-      layer2.backend.setNamedInterfaces(core.read { $0.configuration.namedInterfaces })
-    }
+    if affectsCandidates { configureBackends() }
     guard let view = core.view else { return }
-    if affectsCandidates {
-      bgp?.updatePeers(from: view)
-      logMembers(of: view)
-    }
+    if affectsCandidates { logMembers(of: view) }
     core.nodeChanges.send(affectsCandidates)
   }
 

@@ -19,8 +19,8 @@ final class SpeakerCore: Sendable {
   let queue: WorkQueue<CoreReconciler.Key>
   /// Fires when a Service, its endpoints or a decision about it has changed.
   let serviceChanges = EventSource<NamespacedName>()
-  /// Fires when the state of nodes has changed. The value is whether the change, or a change to the configuration, can
-  /// affect all Services.
+  /// Fires when the state of nodes or the configuration has changed. The value is whether the change can affect all
+  /// Services.
   let nodeChanges = EventSource<Bool>()
   /// Fire this when a component's configuration problems or warnings have changed.
   let configurationChecks = EventSource<Void>()

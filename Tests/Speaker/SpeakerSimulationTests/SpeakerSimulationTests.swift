@@ -25,6 +25,14 @@ private func runToConvergence(_ simulation: inout SpeakerSimulation, within limi
 }
 
 @Suite struct SpeakerSimulationTests {
+  @Test(arguments: SkippedWorkScenario.Mode.allCases, 0..<sampleSize(of: 12 as UInt64))
+  func `Skipping work never changes a decision`(mode: SkippedWorkScenario.Mode, seed: UInt64) throws
+  {
+    var scenario = SkippedWorkScenario(mode, seed: seed)
+    let comparisonCount = try scenario.run()
+    #expect(comparisonCount > 0)
+  }
+
   @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `The addresses of a crashed node fail over within two seconds`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)

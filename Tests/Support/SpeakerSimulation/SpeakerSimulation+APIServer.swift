@@ -163,7 +163,7 @@ extension SpeakerSimulation {
     reconcileUpstream(at: index, repeatsAnnouncements: false)
   }
 
-  private func node(_ index: Int) -> Node {
+  func node(_ index: Int) -> Node {
     let (name, object) = (speakers[index].name, objects.nodes[index])
     var node = Node(metadata: ObjectMeta(name: name, labels: [Self.hostnameLabel: name]))
     node.spec = Node.Spec()

@@ -132,7 +132,7 @@ extension SpeakerSimulation {
     for effect in effects { perform(effect, at: index) }
   }
 
-  private mutating func perform(_ effect: SpeakerStateMachine.Effect, at index: Int) {
+  mutating func perform(_ effect: SpeakerStateMachine.Effect, at index: Int) {
     guard let effect = disabledMechanism.map({ $0.filter(effect) }) ?? effect else { return }
     if isTracing, let text = effect.traceText { print("\(elapsed) node\(index): \(text)") }
     switch effect {
@@ -186,7 +186,7 @@ extension SpeakerSimulation {
     case .nodeFailed: nodeWarningCount += 1
     case .shutdown(let step): perform(step, at: index)
     case .conflict(.splitBrain, _), .layer2Changed, .bgpChanged, .nodesChanged, .interfacesOmitted,
-      .addressReleased, .shutdownBegan, .stopped:
+      .addressReleased, .shutdownBegan, .stopped, .poolsChanged:
       break
     }
   }

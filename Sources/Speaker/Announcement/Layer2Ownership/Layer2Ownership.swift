@@ -84,6 +84,11 @@ package struct Layer2Ownership: Sendable {
     _ = assignOwners(cluster)
   }
 
+  /// Discards the candidates of changed and removed pools, because nothing tracks the labels that they selected.
+  mutating func forgetCandidates(exceptOfPools pools: Set<String>) {
+    electionCache.removeGroups(exceptOfPools: pools)
+  }
+
   /// Records a change to a Service's addresses. Only addresses that are assigned while this process is running count as
   /// new to the network.
   ///

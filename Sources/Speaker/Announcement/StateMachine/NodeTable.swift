@@ -19,6 +19,10 @@ struct NodeTable: Sendable {
     var speakers: Set<String> = []
     /// The nodes whose speaker has started after traffic had moved away from them, with that traffic.
     var returns: [String: Set<TrafficClass>] = [:]
+    /// The nodes without a speaker that were added, changed or removed. They do not set ``affectsCandidates``.
+    var nodesWithoutSpeaker: Set<String> = []
+    /// The addresses that a Node has gained or lost.
+    var addresses: Set<IPAddress> = []
   }
 
   private struct Record {
@@ -89,10 +93,12 @@ struct NodeTable: Sendable {
     namesByHash = Dictionary(view.nodes.keys.map { (SpeakerMetadata.hash(ofNode: $0), $0) }) {
       min($0, $1)
     }
-    if old.count != nodes.count || oldAddresses != view.nodeAddresses {
-      changes.affectsCandidates = true
+    for address in chain(oldAddresses.nodeByAddress.keys, view.nodeAddresses.nodeByAddress.keys)
+    where oldAddresses[address] != view.nodeAddresses[address] {
+      changes.addresses.insert(address)
     }
-    for name in old.keys where view.nodes[name] == nil {
+    for (name, node) in old where view.nodes[name] == nil {
+      recordChange(of: name, from: node, to: nil)
       if let record = records[name], record.status?.isConnected != true {
         // The Pod is not reported again if the kubelet registers the Node anew.
         records[name] = record.isPodReady.map { Record(isPodReady: $0) }
@@ -262,15 +268,27 @@ struct NodeTable: Sendable {
     disconnectedNodes.set(
       name, isMember: usesGossip && node.hasReadyPod && node.gossip?.isConnected != true)
     guard node != old else { return }
-    changes.nodes.insert(name)
-    if node.speaker != old?.speaker { changes.speakers.insert(name) }
+    recordChange(of: name, from: old, to: node)
     if node.speaker == .starting, old?.speaker != .starting {
       // If only the speaker was gone, routers may still use the node, and a failed probe would withdraw its routes.
       let isBack = record.wasDown && old?.isMember != true
       let moved = isBack ? [.all] : old?.unservedTraffic ?? []
       changes.returns[name] = moved.isEmpty ? nil : moved
     }
-    if old.map(Candidacy.init) != Candidacy(node) { changes.affectsCandidates = true }
+  }
+
+  private mutating func recordChange(of name: String, from old: NodeState?, to new: NodeState?) {
+    changes.nodes.insert(name)
+    changes.addresses.formUnion(Set(old?.addresses ?? []).symmetricDifference(new?.addresses ?? []))
+    let hasSpeaker =
+      name == localNode || records[name]?.isPodReady != nil
+      || [old, new].compacted().contains { $0.isMember || $0.gossip != nil || $0.isPartitioned }
+    guard hasSpeaker else {
+      changes.nodesWithoutSpeaker.insert(name)
+      return
+    }
+    if new?.speaker != old?.speaker { changes.speakers.insert(name) }
+    if old.map(Candidacy.init) != new.map(Candidacy.init) { changes.affectsCandidates = true }
   }
 
   private func speaker(of name: String, _ node: NodeState, isServing: Bool) -> NodeState.Speaker {
@@ -320,7 +338,7 @@ struct NodeTable: Sendable {
 
   /// Brings the cluster-wide properties up to date, and returns what has changed.
   mutating func takeChanges() -> Changes {
-    if changes.affectsCandidates {
+    if changes.affectsCandidates || !changes.nodesWithoutSpeaker.isEmpty {
       view.summarizeMetadata()
       if !usesGossip { view.extensions = [] }
       let sorted = view.nodes.sorted { $0.key < $1.key }

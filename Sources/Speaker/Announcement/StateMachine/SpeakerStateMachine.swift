@@ -103,6 +103,8 @@ package struct SpeakerStateMachine: Sendable {
     case wake(at: ContinuousClock.Instant)
     /// The state of some nodes has changed. If that affects the candidates, all Services have been reconciled.
     case nodesChanged(affectsCandidates: Bool)
+    /// The pools have changed in a way that affects no Service.
+    case poolsChanged
     /// This speaker's probes show that a node whose speaker is down does not serve traffic.
     case nodeFailed(String)
     indirect case conflict(Layer2Ownership.ConflictEvent, services: [NamespacedName])
@@ -123,7 +125,7 @@ package struct SpeakerStateMachine: Sendable {
         .addressReleased, .shutdownBegan, .stopped:
         true
       case .layer2, .setPeers, .setRoutes, .completeInitialRoutes, .publish, .setFailureDetection,
-        .probe, .readProxyStatus, .wake, .nodesChanged, .shutdown:
+        .probe, .readProxyStatus, .wake, .nodesChanged, .poolsChanged, .shutdown:
         false
       }
     }
@@ -218,6 +220,14 @@ package struct SpeakerStateMachine: Sendable {
     return exchange(&effects, with: [])
   }
 
+  /// Returns a copy that has reconciled every Service again, so that the simulator can verify incremental results.
+  package func recomputed(now: ContinuousClock.Instant) -> Self {
+    var copy = self
+    copy.needsFullPass = true
+    if shutdown == nil { copy.propagateChanges(now: now) }
+    return copy
+  }
+
   private mutating func apply(_ input: Input, now: ContinuousClock.Instant) {
     switch input {
     case .address(let event): handle(event, now: now)
@@ -227,9 +237,6 @@ package struct SpeakerStateMachine: Sendable {
     case .configuration(let new): setConfiguration(new, now: now)
     case .nodes(let nodes):
       table.setNodes(nodes) { [configuration] in configuration.treatsAlike($0, $1) }
-      for name in silenceStartTimes.keys where cluster.nodes[name] == nil {
-        trackSilence(of: name, now: now)
-      }
     case .speakerPods(let pods):
       table.tracksPods = pods != nil
       for (name, isReady) in pods ?? [:] { table.setPod(of: name, isReady: isReady) }
@@ -276,10 +283,18 @@ package struct SpeakerStateMachine: Sendable {
     _ new: ValidatedConfiguration, now: ContinuousClock.Instant
   ) {
     guard new != configuration else { return }
-    if hasStarted { updateGracePeriods(for: new, now: now) }
+    let unchangedPools = configuration.poolsAnnouncedAlike(in: new)
+    if !hasStarted {
+      needsFullPass = true
+    } else if affectsServices(new, unchangedPools: unchangedPools) {
+      updateGracePeriods(for: new, now: now)
+      needsFullPass = true
+    } else {
+      layer2.forgetCandidates(exceptOfPools: unchangedPools)
+      effects.append(.poolsChanged)
+    }
     configuration = new
     localNode.namedInterfaces = Set(new.pools.flatMap(\.l2Advertisements).flatMap(\.interfaces))
-    needsFullPass = true
   }
 
   private mutating func setInterfaces(_ interfaces: LocalInterfaces) {
@@ -312,24 +327,24 @@ package struct SpeakerStateMachine: Sendable {
     // Probe results and node states depend on each other, so repeat until neither changes.
     repeat {
       publishMetadata(now: now)
-      let wasComplete = table.peers.isComplete
+      let oldPeers = table.peers
       let changes = table.takeChanges()
       // With these options, the candidates depend on whether a speaker is restarting.
       let isFullPass =
         exchange(&needsFullPass, with: false) || changes.affectsCandidates
         || changes.speakers.contains(table.localNode)
         || !changes.speakers.isEmpty && (configuration.movesOnRestart || layer2.owners.isInUse)
-      if isFullPass || wasComplete != table.peers.isComplete {
-        effects.append(.setPeers(table.peers))
-      }
+        || affectsServices(changes)
+      if isFullPass || oldPeers != table.peers { effects.append(.setPeers(table.peers)) }
       if isFullPass { effects.append(.setFailureDetection(failureDetection)) }
       if hasStarted { reconcile(after: changes, isFullPass: isFullPass, now: now) }
-      guard isFullPass || !changes.nodes.isEmpty else { break }
+      guard isFullPass || !changes.nodes.isEmpty || !changes.addresses.isEmpty else { break }
       effects.append(.nodesChanged(affectsCandidates: isFullPass))
       for name in changes.nodes { trackSilence(of: name, now: now) }
       guard hasStarted else { continue }
-      // A change of the speakers can change the monitors, controls and helpers of other nodes.
-      let affectsAllNodes = isFullPass || !changes.speakers.isEmpty
+      // A change of the speakers can change the monitors, controls and helpers of other nodes. The Nodes' addresses
+      // determine which Pods can be probed.
+      let affectsAllNodes = isFullPass || !changes.speakers.isEmpty || !changes.addresses.isEmpty
       let nodes = affectsAllNodes ? Set(cluster.nodes.keys).union(prober.nodes) : changes.nodes
       updateChecks(of: nodes, returns: changes.returns, now: now)
     } while true
