@@ -138,7 +138,7 @@ struct AdmissionReader: Sendable {
 
   /// Returns `nil` if the Services or the Namespaces are unavailable.
   func tenants() async -> Tenants? {
-    async let allServices = cached(self.services)
+    async let allServices = self.services.objects(readingWithin: Self.timeout)
     async let allNamespaces = cached(self.namespaces)
     let metalLB = await cached(metalLBs)?.first
     guard let services = await allServices, let namespaces = await allNamespaces else { return nil }

@@ -52,7 +52,9 @@ extension ConfigurationWebhooks {
     var assembler = ConfigurationAssembler()
     let old = assembler.assemble(before)
     let new = assembler.assemble(after)
-    guard old.configuration != new.configuration else { return [] }
+    guard old.configuration != new.configuration,
+      AssignmentPlan.mayDisrupt(tenants.services, before: old, after: new)
+    else { return [] }
     let plan = AssignmentPlan(
       services: tenants.services, before: old, after: new,
       loadBalancerClass: tenants.loadBalancerClass,

@@ -135,30 +135,33 @@ final class ServiceReconciler: Reconciler {
     ]
   }
 
-  /// Applies a configuration: adopts the addresses of all Services, then queues all Services, oldest first.
+  /// Applies a configuration: adopts the addresses of the Services that it may affect, then queues them, oldest first.
   private func configure(_ assessment: ConfigurationAssessment) {
-    let lostClaims = state.withLock { state in
+    let (lostClaims, unsettled) = state.withLock { state in
       let pools = assessment.configuration.pools
       state.bgpPoolNames = Set(pools.filter { !$0.bgpAdvertisements.isEmpty }.map(\.name))
       state.convergence.now = time.wallClock
       let lostClaims = state.convergence.configure(assessment)
-      state.convergence.adopt(services.values.map { state.latestVersion(of: $0) })
-      return lostClaims
+      // Read the store under the lock, because `handleChange` queues no Services before the first configuration.
+      let unsettled: [Service] = services.snapshot.values.filter {
+        !state.convergence.isSettled(ServiceKey($0.namespacedName))
+      }
+      state.convergence.adopt(unsettled.map { state.latestVersion(of: $0) })
+      return (lostClaims, unsettled)
     }
     if !lostClaims.isEmpty {
       logger.info(
         "a pool change makes the addresses of Services invalid",
         metadata: ["count": "\(lostClaims.count)"])
     }
-    // Take this snapshot after applying the configuration, because `handleChange` does not queue Services until then.
-    let order = services.snapshot.values.map {
+    let order = unsettled.map {
       (created: $0.metadata.creationTimestamp?.microseconds ?? .max, name: $0.namespacedName)
     }.sorted { $0 < $1 }
     for (_, name) in order { queue.add(.service(name)) }
     allocationChanges.send(())
   }
 
-  /// Queues a changed Service. Changes are ignored until the first configuration arrives, because applying a
+  /// Queues a changed Service. Changes are ignored until the first configuration arrives, because applying that
   /// configuration queues all Services anyway.
   private func handleChange(_ change: Change<Service>) {
     let needsReconcile = state.withLock { state in

@@ -141,6 +141,29 @@ package struct AssignmentPlan: Sendable, Hashable {
     sortChanges()
   }
 
+  /// Returns `false` if a change certainly disrupts no Service, which is much cheaper to determine than a plan. That is
+  /// the case if no pool loses anything, and no Service that has an address could take another.
+  package static func mayDisrupt(
+    _ services: [Service], before: ConfigurationAssessment, after: ConfigurationAssessment
+  ) -> Bool {
+    let old = before.configuration
+    let keepsPools = old.pools.allSatisfy {
+      after.configuration.pool(named: $0.name)?.extends($0) == true
+    }
+    guard keepsPools, !old.pools.isEmpty, !before.mayBeMissingAddresses else { return true }
+    return services.contains { service in
+      guard service.spec?.type == .loadBalancer else { return false }
+      let intent = ServiceIntent(service)
+      guard case .success(let families) = intent.families else { return true }
+      let mayGainAddress =
+        families.prefersDualStack || !intent.externalAddresses.isEmpty
+        || intent.allocatorRequest(families).addressesPerFamily > 1
+      let namesUnknownPool = intent.requestedPool.map { old.pool(named: $0) == nil } ?? false
+      let addresses = service.ingressIPs
+      return mayGainAddress || namesUnknownPool || old.pools(of: addresses).count < addresses.count
+    }
+  }
+
   private mutating func sortChanges() {
     let order = Change.Kind.allCases
     changes.sort {
@@ -237,8 +260,9 @@ private struct AssignmentSimulation {
     convergence.now = isTransient ? Timestamp(seconds: 0) : nil
     changeReasons = [:]
     _ = convergence.configure(assessment)
-    convergence.adopt(services.values + otherClassServices)
-    let order = services.values.map { convergence.creationOrder(of: $0) }.sorted()
+    let unsettled = services.values.filter { !convergence.isSettled(ServiceKey($0.namespacedName)) }
+    convergence.adopt(unsettled + otherClassServices)
+    let order = unsettled.map { convergence.creationOrder(of: $0) }.sorted()
     var queue = order.map(\.key.namespacedName)
     // Every round except the last assigns an address to at least one Service. The iteration limit prevents an infinite
     // loop if the rules never converge.
@@ -266,6 +290,24 @@ private struct AssignmentSimulation {
   }
 }
 
+extension ConfiguredPool {
+  fileprivate var isAdvertised: Bool { !l2Advertisements.isEmpty || !bgpAdvertisements.isEmpty }
+
+  /// Returns whether the pool offers all addresses of `old` on the same terms.
+  fileprivate func extends(_ old: ConfiguredPool) -> Bool {
+    let pool = allocationPool
+    let oldPool = old.allocationPool
+    let blocks = Set(pool.blocks)
+    let keepsAddresses = oldPool.blocks.allSatisfy { block in
+      blocks.contains(block) || blocks.contains { $0.contains(block) }
+    }
+    return keepsAddresses && pool.admitsSameServices(as: oldPool)
+      && avoidBuggyIPs == old.avoidBuggyIPs
+      && extensions == old.extensions && formerNames == old.formerNames
+      && isAdvertised == old.isAdvertised
+  }
+}
+
 extension ValidatedConfiguration {
   /// Returns the unique names of the pools that contain the addresses.
   fileprivate func poolNames(of addresses: [String]) -> [String] {
@@ -275,10 +317,10 @@ extension ValidatedConfiguration {
   }
 
   fileprivate func hasAdvertisement(for addresses: [String]) -> Bool {
-    pools(of: addresses).contains { !$0.l2Advertisements.isEmpty || !$0.bgpAdvertisements.isEmpty }
+    pools(of: addresses).contains(where: \.isAdvertised)
   }
 
-  private func pools(of addresses: [String]) -> [ConfiguredPool] {
+  fileprivate func pools(of addresses: [String]) -> [ConfiguredPool] {
     addresses.compactMap { IPAddress($0) }.compactMap { pool(containing: $0) }
   }
 }

@@ -25,8 +25,10 @@ extension ServiceConvergence {
     allocator.setLingeringAddresses([], of: key)
     let outcome = decide(&context)
     if case .assigned(let assignment) = outcome {
-      if records[key]?.pendingEvent == nil {
-        warnIfUsedByCluster(assignment.addresses, &context)
+      if records[key]?.pendingEvent == nil,
+        let warning = clusterUseWarning(for: assignment.addresses)
+      {
+        reportOnce(warning.reason, warning.message, &context)
       }
       if records[key]?.pendingEvent == nil, !context.statusView.unmanagedAddresses.isEmpty {
         let entries = context.statusView.unmanagedAddresses.map { "\"\($0)\"" }.joined(
@@ -66,6 +68,8 @@ extension ServiceConvergence {
         decision.update = context.statusView.clearingAddresses()
       }
     }
+    let pool = decidingPool(of: outcome, context)
+    records[key]?.decidingPool = pool
     decision.events += newWarnings(for: context, outcome: outcome)
     if records[key]?.listedAddresses.recordDecision(about: service, update: decision.update) == true
     {
@@ -100,41 +104,40 @@ extension ServiceConvergence {
     return ServiceDecision(outcome: .ignored, events: new.filter { !old.contains($0) })
   }
 
-  /// Records a warning for the first address that the cluster itself uses, such as a node or API server address.
-  private mutating func warnIfUsedByCluster(
-    _ addresses: [IPAddress], _ context: inout DecisionContext
-  ) {
+  /// Returns a warning for the first address that the cluster itself uses, such as a node or API server address.
+  func clusterUseWarning(for addresses: [IPAddress]) -> ServiceEvent? {
     let advice = "request a different address unless this is intended"
     for address in addresses {
       if let description = occupiedAddresses.platformAddresses[address] {
-        return reportOnce(
+        return ServiceEvent(
           .addressOfPlatform,
-          "\(address) is \(description): announcing it can interrupt the traffic that already uses it; \(advice)",
-          &context)
+          "\(address) is \(description): announcing it can interrupt the traffic that already uses it; \(advice)"
+        )
       } else if let node = occupiedAddresses.nodes[address] {
-        return reportOnce(
+        return ServiceEvent(
           .addressOfNode,
-          "\(address) belongs to node \"\(node)\": another node announces it if that node cannot, and traffic to the node on the Service's ports goes to the Service instead; \(advice)",
-          &context)
+          "\(address) belongs to node \"\(node)\": another node announces it if that node cannot, and traffic to the node on the Service's ports goes to the Service instead; \(advice)"
+        )
       } else if let nodes = nodesByConfiguredAddress[address] {
-        return reportOnce(
+        return ServiceEvent(
           .addressOfNode,
-          "\(address) is configured on a network interface of \(nodes.sorted().joined(separator: ", ")): another node may announce it too, and traffic to it on the Service's ports goes to the Service; \(advice)",
-          &context)
+          "\(address) is configured on a network interface of \(nodes.sorted().joined(separator: ", ")): another node may announce it too, and traffic to it on the Service's ports goes to the Service; \(advice)"
+        )
       } else if occupiedAddresses.apiServers.contains(address) {
-        return reportOnce(
+        return ServiceEvent(
           .addressOfAPIServer,
-          "\(address) is an address of the API server: announcing it can cut off the nodes from the control plane; \(advice)",
-          &context)
+          "\(address) is an address of the API server: announcing it can cut off the nodes from the control plane; \(advice)"
+        )
       } else if occupiedAddresses.clusterIPs.contains(address)
         || occupiedAddresses.serviceNetworks.contains(where: { $0.contains(address) })
       {
-        return reportOnce(
+        return ServiceEvent(
           .addressInServiceNetwork,
-          "\(address) is in the Service network: it can collide with the cluster IP of a Service; \(advice)",
-          &context)
+          "\(address) is in the Service network: it can collide with the cluster IP of a Service; \(advice)"
+        )
       }
     }
+    return nil
   }
 
   /// Returns a warning for each annotation or external IP that has no effect, unless it was already reported.

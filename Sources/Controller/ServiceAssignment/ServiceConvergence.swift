@@ -75,6 +75,8 @@ package struct ServiceConvergence: Sendable {
     var revokedAddresses: [IPAddress] = []
     /// The properties that selected the Service's pool when its addresses were last valid.
     var poolSelection: (labels: [String: String], requestedPool: String?)?
+    /// The only pool on which the last decision depends, or `nil` if any change to the configuration may affect it.
+    var decidingPool: String?
     var listedAddresses = ListedAddresses()
     /// Whether a failed write of the last decision has been reported.
     var hasReportedWriteFailure = false
@@ -102,7 +104,8 @@ package struct ServiceConvergence: Sendable {
 
   // MARK: Cluster-wide inputs
 
-  /// Replaces the pools. The caller must then pass all Services to `adopt(_:)` and `converge(_:)`.
+  /// Replaces the pools. The caller must then pass all Services to `adopt(_:)` and `converge(_:)`, but may skip
+  /// those for which ``isSettled(_:)`` is true.
   /// - Returns: The claims that were dropped because they are not valid in the new pools.
   package mutating func configure(_ assessment: ConfigurationAssessment) -> [Allocator.LostClaim] {
     if !isConfigured { restoreRetentions(assessment.retainedAddresses) }
@@ -112,13 +115,16 @@ package struct ServiceConvergence: Sendable {
     {
       lastRestoreActivity = now
     }
+    let oldPools = configuration.pools.map(\.allocationPool)
+    let newPools = assessment.configuration.pools.map(\.allocationPool)
     configuration = assessment.configuration
     _ = setOccupiedAddresses(assessment.occupiedAddresses)
     let before = allocator
-    let lostClaims = allocator.setPools(assessment.configuration.pools.map(\.allocationPool))
+    let lostClaims = allocator.setPools(newPools)
     reserveOccupiedAddresses()
     retain(lostClaims, from: before)
     for loss in lostClaims { withholdListedAddresses(of: loss.service) }
+    unsettleServices(affectedByChangeFrom: oldPools, to: newPools)
     return lostClaims
   }
 
@@ -134,7 +140,7 @@ package struct ServiceConvergence: Sendable {
   /// Claims the current addresses of Services, oldest first. ``converge(_:)`` handles addresses that cannot be claimed.
   ///
   /// Services without an address then get their requested or previous addresses, before automatic allocation can take
-  /// them. Pass all Services, including those of other types and classes.
+  /// them. Pass all unsettled Services, including those of other types and classes.
   package mutating func adopt(_ services: some Collection<Service>) {
     for service in services { recordExternalUse(of: service) }
     var pending: [ServiceRequest] = []

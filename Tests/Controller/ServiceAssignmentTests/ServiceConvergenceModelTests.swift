@@ -50,6 +50,7 @@ private struct ClusterModel {
 
   static let poolChoices = [
     pool("a", ["10.0.0.0-10.0.0.2"]), pool("a", ["10.0.0.1-10.0.0.3", "fd00::/127"]),
+    pool("a", ["10.0.0.0-10.0.0.2"], allocation: .init(namespaces: ["other"])),
     pool("b", ["10.0.1.0/31", "fd00:1::1"]),
     pool("b", ["10.0.1.1", "10.0.0.9"], autoAssign: false),
     pool("c", ["fd00:2::/126"], allocation: .init(priority: 1, namespaces: ["default"])),
@@ -157,8 +158,19 @@ private struct ClusterModel {
 
   mutating func reconfigure() {
     convergence.configure(pools)
-    convergence.adopt(services.values)
-    queue.formUnion(services.keys)
+    var full = convergence
+    full.adopt(services.values)
+    let unsettled = services.filter { !convergence.isSettled(ServiceKey($0.value.namespacedName)) }
+    convergence.adopt(unsettled.values)
+    queue.formUnion(unsettled.keys)
+    // Skipping the settled Services has the same result as a full recomputation.
+    for (name, service) in services {
+      let key = ServiceKey(service.namespacedName)
+      #expect(full.allocator.assignment(of: key) == convergence.allocator.assignment(of: key))
+      guard unsettled[name] == nil else { continue }
+      let decision = full.converge(service)
+      #expect(decision.update == nil && decision.events.isEmpty)
+    }
   }
 
   mutating func restart() {
