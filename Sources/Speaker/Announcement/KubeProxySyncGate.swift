@@ -8,39 +8,83 @@ package import NetworkAddresses
 /// refused. The effect on a UDP sender with a fixed source port is worse: conntrack records its packets as traffic to
 /// the node itself, and every further packet refreshes that entry, so the sender never reaches the Service.
 ///
-/// The wait starts on every node when the Service gets the address, or gets the first endpoint that the node may use.
-/// An address that later moves to another node therefore does not wait again.
+/// The wait starts when the Service gets the address, or gets the first endpoint that the node may use. An address that
+/// later moves to another node therefore does not wait again.
 ///
 /// The wait lasts at most 2 seconds. If there is no evidence that kube-proxy has received the change, the change is
 /// assumed to have arrived after 0.5 seconds.
+///
+/// Only the expensive metrics page shows whether a sync at about the time of the change included it. A change that
+/// arrives during kube-proxy's pause between syncs is certain to be in the next one, so the health page is enough:
+///
+/// ```
+///  Service created   address assigned
+///                ▼   ▼
+///  kube-proxy    ├─ sync ─┤·········· pause ··········├─ sync ─┤
+///  requests          ▲      ▲                                    ▲
+/// ```
 package struct KubeProxySyncGate: Sendable {
   package static let timeout = Duration.seconds(2)
-  /// The interval at which kube-proxy is polled while addresses are waiting.
+  /// The interval at which kube-proxy is polled while a sync may be in progress.
   static let pollInterval = Duration.milliseconds(50)
   /// The allowed skew between two processes that receive the same watch event.
   private static let watchSkew = Duration.milliseconds(50)
   private static let assumedDeliveryDelay = Duration.milliseconds(500)
   /// The tolerance for a sync that starts immediately after the change that triggered it.
   private static let syncStartTolerance = Duration.milliseconds(1)
+  /// The time for which a Service counts as just created.
+  private static let creationWindow = Duration.milliseconds(500)
+  /// The time after which a node without kube-proxy looks for it again.
+  static let absenceLifetime = Duration.seconds(300)
 
-  private struct PendingSync {
+  private struct Wait {
     var addresses: Set<IPAddress>
     var start: ContinuousClock.Instant
+    /// The time at which the Service was created, if that was just before the change. The creation starts a sync that
+    /// misses the change.
+    var creationTime: ContinuousClock.Instant?
+    /// Whether an early announcement could cut off UDP senders, or take traffic from a node that serves it. Otherwise,
+    /// it could only refuse connections to an address that did not work before.
+    var isCritical: Bool
+    var syncedFamilies: Set<AddressFamily> = []
+    /// The families for which the last metrics page showed changes after the start of the last sync.
+    var backloggedFamilies: Set<AddressFamily> = []
+
+    var families: [AddressFamily] {
+      addresses.map(\.family).filter { !syncedFamilies.contains($0) }
+    }
+    /// Whether any sync that ends after the change is taken to include it.
+    var acceptsEstimate: Bool { !isCritical && creationTime == nil }
   }
 
   private let node: String
   /// The addresses that had usable endpoints when each Service was last evaluated.
   private var servedAddresses: CompactDictionary<NamespacedName, [IPAddress]> = [:]
-  private var pendingSyncs: CompactDictionary<NamespacedName, PendingSync> = [:]
-  private var lastStatus: KubeProxySyncStatus?
-  /// The start time of kube-proxy's last sync for each family, relative to the Unix epoch.
-  private var lastSyncStart: [AddressFamily: Duration] = [:]
+  /// The creation times of the Services that have yet to start a wait.
+  private var creationTimes: CompactDictionary<NamespacedName, ContinuousClock.Instant> = [:]
+  private var waits: CompactDictionary<NamespacedName, Wait> = [:]
+  private var history = KubeProxySyncHistory()
+  /// The Unix epoch on the monotonic clock, or nil if kube-proxy has never responded.
+  private var epoch: ContinuousClock.Instant?
+  private var absenceExpiry: ContinuousClock.Instant?
+  /// The page that is being read.
+  private var requestedPage: KubeProxySyncStatus.Page?
+  private var plannedRequestTime: ContinuousClock.Instant?
 
   package init(node: String) {
     self.node = node
   }
 
-  package var isEmpty: Bool { pendingSyncs.isEmpty }
+  /// The time at which ``beginRequest(now:)`` must be called next.
+  package var nextRequestTime: ContinuousClock.Instant? {
+    waits.isEmpty || requestedPage != nil ? nil : plannedRequestTime
+  }
+
+  // MARK: Services
+
+  package mutating func recordCreation(of key: NamespacedName, now: ContinuousClock.Instant) {
+    creationTimes[key] = now
+  }
 
   /// Returns the addresses of a Service for which kube-proxy has no rules yet.
   ///
@@ -51,22 +95,53 @@ package struct KubeProxySyncGate: Sendable {
     let key = snapshot.key
     guard let service = try? snapshot.eligibility.get() else {
       servedAddresses[key] = nil
-      pendingSyncs[key] = nil
+      waits[key] = nil
+      if snapshot.info?.isLoadBalancer != true { creationTimes[key] = nil }
       return []
     }
     let addresses = snapshot.hasEndpoint(reachableFrom: node) ? service.addresses : []
     let before = servedAddresses.updateValue(addresses, forKey: key) ?? []
     if !isPreexisting, before != addresses {
       let new = addresses.filter { !before.contains($0) }
-      if !new.isEmpty {
-        pendingSyncs[key] = PendingSync(
-          addresses: (pendingSyncs[key]?.addresses ?? []).union(new), start: now)
-      }
+      if !new.isEmpty { startWait(for: new, of: service.info, now: now) }
     }
-    guard var wait = pendingSyncs[key] else { return [] }
+    guard var wait = waits[key] else { return [] }
     wait.addresses.formIntersection(addresses)
-    pendingSyncs[key] = wait.addresses.isEmpty ? nil : wait
+    waits[key] = wait.addresses.isEmpty ? nil : wait
     return wait.addresses
+  }
+
+  /// Ends the wait for a Service that this node does not announce, unless an immediate failover would depend on it.
+  package mutating func skipWait(for key: NamespacedName) {
+    if waits[key]?.isCritical == false { waits[key] = nil }
+  }
+
+  private mutating func startWait(
+    for addresses: [IPAddress], of info: ServiceInfo, now: ContinuousClock.Instant
+  ) {
+    let creationTime = creationTimes[info.key].flatMap { now - $0 < Self.creationWindow ? $0 : nil }
+    creationTimes[info.key] = nil
+    let isCritical = !info.hasOnlyTCPPorts || info.hasLocalTrafficPolicy
+    if let absenceExpiry, now < absenceExpiry, !isCritical { return }
+    let wait = Wait(
+      addresses: (waits[info.key]?.addresses ?? []).union(addresses), start: now,
+      creationTime: creationTime, isCritical: isCritical)
+    if let nextRequestTime, !needsMetrics(wait) {
+      // A burst of Services shares its requests.
+      plannedRequestTime = min(nextRequestTime, requestTime(for: wait, now: now))
+    } else {
+      plannedRequestTime = now
+    }
+    waits[info.key] = wait
+  }
+
+  // MARK: Requests
+
+  /// Returns the page to read, or nil if no request is due. Pass the result to ``handle(_:now:wallTime:)``.
+  package mutating func beginRequest(now: ContinuousClock.Instant) -> KubeProxySyncStatus.Page? {
+    guard let nextRequestTime, nextRequestTime <= now else { return nil }
+    requestedPage = waits.values.contains(where: needsMetrics) ? .metrics : .health
+    return requestedPage
   }
 
   /// Handles a report from kube-proxy.
@@ -77,52 +152,87 @@ package struct KubeProxySyncGate: Sendable {
   package mutating func handle(
     _ status: KubeProxySyncStatus?, now: ContinuousClock.Instant, wallTime: Duration
   ) -> [NamespacedName] {
-    for (family, rules) in status?.statusByFamily ?? [:] { recordSync(rules, of: family) }
-    let finished = pendingSyncs.filter { _, wait in
-      guard now - wait.start < Self.timeout else { return true }
-      guard let status else { return lastStatus == nil }
-      return Set(wait.addresses.map(\.family)).allSatisfy { family in
-        guard let rules = status.statusByFamily[family] else { return true }
-        return isSynced(rules, in: family, since: wallTime - (now - wait.start), wallTime: wallTime)
-      }
+    defer { requestedPage = nil }
+    if let status {
+      epoch = now - wallTime
+      history.record(status)
     }
-    lastStatus = status ?? lastStatus
-    for key in finished.keys { pendingSyncs[key] = nil }
-    return finished.keys.sorted()
+    let isAbsent = epoch == nil
+    absenceExpiry = isAbsent ? now + Self.absenceLifetime : nil
+    var finished: [NamespacedName] = []
+    for (key, var wait) in waits {
+      if let status { update(&wait, with: status, now: now, wallTime: wallTime) }
+      let hasTimedOut = now - wait.start >= Self.timeout
+      if hasTimedOut { history.pause = nil }
+      let isOver = isAbsent || hasTimedOut || wait.families.isEmpty
+      if isOver { finished.append(key) }
+      waits[key] = isOver ? nil : wait
+    }
+    plannedRequestTime = waits.map { requestTime(for: $0.value, now: now) }.min()
+    return finished.sorted()
   }
 
-  /// Records the estimated start time of an address family's last sync. The start time matters because a change
-  /// that arrives during a sync is not applied until the next sync.
-  private mutating func recordSync(
-    _ rules: KubeProxySyncStatus.FamilyStatus, of family: AddressFamily
-  ) {
-    guard let synced = rules.lastSyncTime else { return }
-    var (syncCount, syncDuration) = (rules.syncCount, rules.totalSyncDuration)
-    if let before = lastStatus?.statusByFamily[family], before.syncCount <= syncCount {
-      syncCount -= before.syncCount
-      syncDuration -= before.totalSyncDuration
-      // Wait until the sync count increases, because kube-proxy reports a sync's duration with a short delay.
-      guard syncCount > 0 || rules.lastQueuedTime == nil else { return }
-    }
-    // After several syncs, their total duration is an upper bound for the duration of the last one.
-    lastSyncStart[family] = synced - syncDuration
-  }
-
-  /// - Parameter start: The wall-clock time at which the wait began.
-  private func isSynced(
-    _ rules: KubeProxySyncStatus.FamilyStatus, in family: AddressFamily, since start: Duration,
+  private func update(
+    _ wait: inout Wait, with status: KubeProxySyncStatus, now: ContinuousClock.Instant,
     wallTime: Duration
-  ) -> Bool {
-    // Wait for at least `watchSkew`, because kube-proxy may receive the change slightly later than this speaker.
-    guard let began = lastSyncStart[family], wallTime >= start + Self.watchSkew else {
-      return false
+  ) {
+    let elapsed = now - wait.start
+    let start = wallTime - elapsed
+    for family in wait.families {
+      guard let report = status.statusByFamily[family] else {
+        wait.syncedFamilies.insert(family)
+        continue
+      }
+      guard let sync = history.lastSyncs[family] else { continue }
+      let isIncluded: Bool
+      if sync.earliestStart >= start + Self.watchSkew {
+        isIncluded = true
+      } else if let queued = report.lastQueuedTime {
+        let hasBacklog = queued > sync.earliestStart + Self.syncStartTolerance
+        wait.backloggedFamilies.set(family, isMember: hasBacklog)
+        let isReceived = queued >= start - Self.watchSkew || elapsed >= Self.assumedDeliveryDelay
+        isIncluded = isReceived && !hasBacklog
+      } else if wait.acceptsEstimate {
+        isIncluded = sync.end >= start - Self.watchSkew
+      } else {
+        // Without the metrics page, there will be no better evidence.
+        isIncluded = requestedPage == .metrics && sync.end >= start
+      }
+      // kube-proxy may receive the change slightly later than this speaker.
+      if isIncluded, elapsed >= Self.watchSkew { wait.syncedFamilies.insert(family) }
     }
-    // If the time of the last change is unknown, only a sync that started after the change proves that the rules exist.
-    guard let queued = rules.lastQueuedTime else { return began >= start }
-    if began >= start + Self.watchSkew { return true }
-    let isReceived =
-      queued >= start - Self.watchSkew
-      || wallTime >= start + Self.assumedDeliveryDelay
-    return isReceived && began + Self.syncStartTolerance >= queued
+  }
+
+  /// Returns the end of kube-proxy's pause, if the change has to wait for it.
+  private func endOfPause(delaying wait: Wait, in family: AddressFamily) -> ContinuousClock.Instant?
+  {
+    guard let epoch, let sync = history.lastSyncs[family], let end = history.endOfPause(in: family),
+      epoch + end >= wait.start + Self.watchSkew
+    else { return nil }
+    let isOutstanding =
+      wait.creationTime != nil || wait.backloggedFamilies.contains(family)
+      || wait.acceptsEstimate && epoch + sync.end < wait.start - Self.watchSkew
+    return isOutstanding ? epoch + end : nil
+  }
+
+  private func needsMetrics(_ wait: Wait) -> Bool {
+    func wasIdleAtCreation(_ family: AddressFamily) -> Bool {
+      guard let epoch, let creationTime = wait.creationTime,
+        let end = history.endOfPause(in: family)
+      else { return false }
+      return epoch + end <= creationTime
+    }
+    return !wait.acceptsEstimate
+      && wait.families.contains {
+        endOfPause(delaying: wait, in: $0) == nil && !wasIdleAtCreation($0)
+      }
+  }
+
+  private func requestTime(for wait: Wait, now: ContinuousClock.Instant) -> ContinuousClock.Instant
+  {
+    // The duration of a sync is known only if the metrics were also read before it ended.
+    if requestedPage == .health, needsMetrics(wait) { return now }
+    let nextSync = wait.families.map { endOfPause(delaying: wait, in: $0) ?? now }.min() ?? now
+    return min(max(nextSync, now) + Self.pollInterval, wait.start + Self.timeout)
   }
 }

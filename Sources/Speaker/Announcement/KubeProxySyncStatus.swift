@@ -15,6 +15,12 @@ package import NetworkAddresses
 /// Releases before 1.34 have no label for the family. `…_service_changes_pending` is not used, because kube-proxy's
 /// tracker for one family overwrites the other family's value with 0.
 package struct KubeProxySyncStatus: Sendable, Hashable {
+  package enum Page: Sendable {
+    /// `/metrics`, which has over 100 KB, and costs kube-proxy about 20 times as much CPU time as `/healthz`.
+    case metrics
+    case health
+  }
+
   /// The sync state of one address family. Times are relative to the Unix epoch.
   package struct FamilyStatus: Sendable, Hashable {
     /// The time at which the last change was queued, or nil if only `/healthz` is available.
@@ -26,31 +32,38 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
     package var totalSyncDuration = Duration.zero
   }
 
+  private enum Metric: String, CaseIterable {
+    case lastQueued = "last_queued_timestamp_seconds"
+    case lastSync = "last_timestamp_seconds"
+    case durationSum = "duration_seconds_sum"
+    case syncCount = "duration_seconds_count"
+  }
+
+  package let page: Page
   package private(set) var statusByFamily: [AddressFamily: FamilyStatus] = [:]
+  /// Whether kube-proxy pauses after every sync, as it does since 1.34. Earlier releases allow a burst of syncs.
+  package private(set) var pausesBetweenSyncs = false
+  /// The shortest time from the end of a sync to the start of the next one, or nil if it is unknown.
+  package private(set) var pause: Duration?
 
   /// Parses a `/metrics` page. Returns nil if the page is not from kube-proxy.
-  package init?(metrics page: [UInt8]) {
+  package init?(metrics bytes: [UInt8]) {
+    page = .metrics
     let prefix = Array("kubeproxy_sync_proxy_rules_".utf8)
-    for line in page.split(separator: UInt8(ascii: "\n")) where line.starts(with: prefix) {
-      let text = String(decoding: line.dropFirst(prefix.count), as: UTF8.self)
-      let name = text.prefix { $0 != "{" && $0 != " " }
-      guard let value = text.split(separator: " ").last.flatMap({ Double($0) }), value.isFinite,
-        value > 0, value < 1e11
-      else { continue }
-      let families: [AddressFamily] =
-        text.contains("\"IPv4\"") ? [.ipv4] : text.contains("\"IPv6\"") ? [.ipv6] : [.ipv4, .ipv6]
-      for family in families {
-        switch name {
-        case "last_queued_timestamp_seconds":
-          statusByFamily[family, default: FamilyStatus()].lastQueuedTime = .seconds(value)
-        case "last_timestamp_seconds":
-          statusByFamily[family, default: FamilyStatus()].lastSyncTime = .seconds(value)
-        case "duration_seconds_sum":
-          statusByFamily[family, default: FamilyStatus()].totalSyncDuration = .seconds(value)
-        case "duration_seconds_count":
-          statusByFamily[family, default: FamilyStatus()].syncCount = Int(value)
-        default: continue
-        }
+    let buildInfo = Array("kubernetes_build_info{".utf8)
+    let names = Metric.allCases.map { (metric: $0, bytes: prefix + $0.rawValue.utf8) }
+    // Decoding all lines as strings would take milliseconds.
+    var start = 0
+    while start < bytes.count {
+      var end = start
+      while end < bytes.count, bytes[end] != UInt8(ascii: "\n") { end += 1 }
+      let line = bytes[start..<end]
+      start = end + 1
+      if line.starts(with: prefix), let name = names.first(where: { line.starts(with: $0.bytes) }) {
+        record(name.metric, sample: line.dropFirst(name.bytes.count))
+      } else if line.starts(with: buildInfo) {
+        let minor = Self.label("minor", in: line).flatMap { Int($0.prefix(while: \.isNumber)) }
+        pausesBetweenSyncs = (minor ?? 0) >= 34
       }
     }
     guard !statusByFamily.isEmpty else { return nil }
@@ -59,6 +72,7 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
   /// Parses a `/healthz` response. Returns nil if the response is not from kube-proxy 1.34 or later. Earlier
   /// releases do not report meaningful timestamps.
   package init?(health response: String) {
+    page = .health
     guard let status = try? JSONValue(parsing: response)["status"] else { return nil }
     for (name, family) in [("IPv4", AddressFamily.ipv4), ("IPv6", .ipv6)] {
       guard case .string(let text)? = status[name]?["lastUpdated"], let time = Timestamp(text)
@@ -66,5 +80,46 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
       statusByFamily[family] = FamilyStatus(lastSyncTime: .microseconds(time.microseconds))
     }
     guard !statusByFamily.isEmpty else { return nil }
+  }
+
+  /// Sets ``pause`` from a `/configz` response, which has either kube-proxy's internal type or `v1alpha1`.
+  package mutating func setPause(fromConfiguration response: String) {
+    guard let settings = try? JSONValue(parsing: response)["kubeproxy.config.k8s.io"] else {
+      return
+    }
+    var mode = "iptables"
+    if case .string(let name)? = settings["mode"], !name.isEmpty { mode = name }
+    guard case .string(let text)? = settings["MinSyncPeriod"] ?? settings[mode]?["minSyncPeriod"]
+    else { return }
+    pause = Duration(goDuration: text)
+  }
+
+  /// - Parameter sample: The labels and the value.
+  private mutating func record(_ metric: Metric, sample: ArraySlice<UInt8>) {
+    guard let text = sample.split(separator: UInt8(ascii: " ")).last,
+      let value = Double(String(decoding: text, as: UTF8.self)), value > 0, value < 1e11
+    else { return }
+    let families: [AddressFamily] =
+      switch Self.label("ip_family", in: sample) {
+      case "IPv4": [.ipv4]
+      case "IPv6": [.ipv6]
+      default: [.ipv4, .ipv6]
+      }
+    for family in families {
+      var status = statusByFamily[family, default: FamilyStatus()]
+      switch metric {
+      case .lastQueued: status.lastQueuedTime = .seconds(value)
+      case .lastSync: status.lastSyncTime = .seconds(value)
+      case .durationSum: status.totalSyncDuration = .seconds(value)
+      case .syncCount: status.syncCount = Int(value)
+      }
+      statusByFamily[family] = status
+    }
+  }
+
+  private static func label(_ name: String, in sample: ArraySlice<UInt8>) -> String? {
+    let parts = sample.split(separator: UInt8(ascii: "\""), omittingEmptySubsequences: false)
+      .map { String(decoding: $0, as: UTF8.self) }
+    return zip(parts, parts.dropFirst()).first { $0.0.hasSuffix(name + "=") }?.1
   }
 }

@@ -40,6 +40,9 @@ package enum Layer2WithholdReason: Error, Hashable {
   case kubeProxyPending
   /// This node is the leader, but its speaker has just started and other speakers are probing the node.
   case starting
+
+  /// Whether the reason ends by itself, after which this node may announce the Service.
+  var isTemporary: Bool { [.ownerUndecided, .kubeProxyPending, .starting].contains(self) }
 }
 
 extension Layer2WithholdReason: CustomStringConvertible {

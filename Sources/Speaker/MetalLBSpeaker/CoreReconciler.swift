@@ -18,7 +18,7 @@ actor CoreReconciler: Reconciler {
     case nodes, speakerPods, members, timer
     /// Handle the inputs that were passed to ``SpeakerCore/submit(_:)``.
     case submittedInputs
-    case proxyStatus
+    case proxyStatus(KubeProxySyncStatus.Page)
   }
 
   /// The priority of everything but Services, so that a backlog of Services does not delay a failover.
@@ -38,7 +38,7 @@ actor CoreReconciler: Reconciler {
   private let metrics: SpeakerMetrics
   private let time: TimeSource
   private let logger: Logger
-  private let fetchProxyStatus: @Sendable () async -> KubeProxySyncStatus?
+  private let fetchProxyStatus: KubeProxyClient.StatusReader
   /// The values that were last passed to the state machine, which takes only their changes.
   private var podReadiness: [String: Bool] = [:]
   private var members: [String: GossipMember] = [:]
@@ -49,7 +49,7 @@ actor CoreReconciler: Reconciler {
   init(
     manager: Manager, core: SpeakerCore, informers: SpeakerInformers, gossip: SpeakerGossip,
     layer2: Layer2Reconciler, bgp: BGPReconciler?, metrics: SpeakerMetrics,
-    fetchProxyStatus: @escaping @Sendable () async -> KubeProxySyncStatus?
+    fetchProxyStatus: @escaping KubeProxyClient.StatusReader
   ) {
     self.core = core
     self.informers = informers
@@ -128,8 +128,8 @@ actor CoreReconciler: Reconciler {
     case .members: updateMembers()
     case .timer: handle(.timer)
     case .submittedInputs: handleSubmittedInputs()
-    case .proxyStatus:
-      let status = await fetchProxyStatus()
+    case .proxyStatus(let page):
+      let status = await fetchProxyStatus(page)
       handle(.proxyStatus(status, wallTime: .microseconds(time.wallClock.microseconds)))
     }
     return .done
@@ -185,7 +185,7 @@ actor CoreReconciler: Reconciler {
       if isConfigurationComplete { bgp?.completeInitialRoutes() }
     case .publish(let metadata): gossip.setMetadata(metadata)
     case .setFailureDetection(let detection): gossip.setFailureDetection(detection)
-    case .readProxyStatus: queue.add(.proxyStatus, priority: Self.urgent)
+    case .readProxyStatus(let page): queue.add(.proxyStatus(page), priority: Self.urgent)
     case .wake(let deadline):
       queue.add(.timer, after: max(.zero, deadline - time.now), priority: Self.urgent)
     case .nodesChanged(let affectsCandidates): publishNodes(affectsCandidates: affectsCandidates)

@@ -5,6 +5,8 @@ import NIOHTTP1
 
 /// A client for kube-proxy's HTTP endpoints on this node.
 struct KubeProxyClient: Sendable {
+  typealias StatusReader = @Sendable (KubeProxySyncStatus.Page) async -> KubeProxySyncStatus?
+
   static let timeout = TimeAmount.milliseconds(250)
   private static let maximumBodySize = 4 << 20
   /// A dedicated client that does not retry. The shared client retries a refused connection until the timeout, which
@@ -16,26 +18,41 @@ struct KubeProxyClient: Sendable {
   }()
 
   /// The URLs for kube-proxy's default `--metrics-bind-address` and `--healthz-bind-address`, on IPv4 and IPv6 nodes.
-  var metricsURLs = ["http://127.0.0.1:10249/metrics", "http://[::1]:10249/metrics"]
-  var healthURL = "http://127.0.0.1:10256/healthz"
+  private let metricsOrigins = ["http://127.0.0.1:10249", "http://[::1]:10249"]
+  private let healthURL = "http://127.0.0.1:10256/healthz"
 
-  /// Returns kube-proxy's sync state, or nil if no endpoint returns a valid kube-proxy response.
-  @Sendable func fetchSyncStatus() async -> KubeProxySyncStatus? {
-    for url in metricsURLs {
-      if let status = await Self.get(url).flatMap({ KubeProxySyncStatus(metrics: $0) }) {
-        return status
-      }
-    }
-    return await Self.get(healthURL).flatMap {
+  /// Returns kube-proxy's sync state from the preferred page or else from the other one, or nil if neither has it.
+  @Sendable func fetchSyncStatus(preferring page: KubeProxySyncStatus.Page) async
+    -> KubeProxySyncStatus?
+  {
+    if page == .health, let status = await fetchHealth() { return status }
+    if let status = await fetchMetrics() { return status }
+    return page == .health ? nil : await fetchHealth()
+  }
+
+  private func fetchHealth() async -> KubeProxySyncStatus? {
+    await Self.get(healthURL).flatMap {
       KubeProxySyncStatus(health: String(decoding: $0, as: UTF8.self))
     }
   }
 
+  private func fetchMetrics() async -> KubeProxySyncStatus? {
+    for origin in metricsOrigins {
+      guard let page = await Self.get(origin + "/metrics"),
+        var status = KubeProxySyncStatus(metrics: page)
+      else { continue }
+      if status.pausesBetweenSyncs, let settings = await Self.get(origin + "/configz") {
+        status.setPause(fromConfiguration: String(decoding: settings, as: UTF8.self))
+      }
+      return status
+    }
+    return nil
+  }
+
   /// Returns `nftables`, `iptables` or `ipvs`, or nil if no kube-proxy responds.
   func mode(timeout: TimeAmount) async -> String? {
-    for url in metricsURLs {
-      let url = url.replacing("/metrics", with: "/proxyMode")
-      if let body = await Self.get(url, timeout: timeout) {
+    for origin in metricsOrigins {
+      if let body = await Self.get(origin + "/proxyMode", timeout: timeout) {
         return String(decoding: body, as: UTF8.self)
       }
     }

@@ -12,8 +12,7 @@ struct SpeakerBackends: Sendable {
   var bgp: (any BGPBackend)?
   var bfd: BFDDaemon?
   var readConnections: @Sendable () -> KernelConnections = { .current }
-  var fetchKubeProxySyncStatus: @Sendable () async -> KubeProxySyncStatus? = KubeProxyClient()
-    .fetchSyncStatus
+  var fetchKubeProxySyncStatus: KubeProxyClient.StatusReader = KubeProxyClient().fetchSyncStatus
   var runProbe: TCPProbe.Runner = { await $0.run() }
 }
 

@@ -6,22 +6,56 @@ import Testing
 
 @testable import Announcement
 
-/// A model of kube-proxy that, like the real one, writes its rules at most once per second. Times are relative to the
-/// start of the test.
+/// A model of kube-proxy's syncs and pages. Times are relative to the start of the test.
 private struct FakeKubeProxy {
+  enum Pacing: CaseIterable {
+    /// The iptables and nftables modes since 1.34 pause for a second after each sync.
+    case pause
+    /// Earlier releases start one sync per second in bursts of two, and have no times on their health page.
+    case tokenBucket
+    /// The IPVS mode syncs immediately.
+    case unlimited
+  }
+
   private struct Sync {
     var start: Duration
     var end: Duration
   }
 
+  var pacing: Pacing
   private var changeTimes: [Duration] = []
   private var syncs = [Sync(start: .seconds(-5), end: .seconds(-4.9))]
+  /// The time at which the token bucket is full again.
+  private var refillTime = Duration.zero
 
-  mutating func recordChange(at time: Duration, syncDuration length: Duration) {
+  init(_ pacing: Pacing = .pause) { self.pacing = pacing }
+
+  mutating func recordChange(at time: Duration, syncDuration length: Duration = .milliseconds(40)) {
     changeTimes.append(time)
     guard let last = syncs.last, last.start < time else { return }
-    let start = max(time, last.start + .seconds(1), last.end)
+    let start =
+      switch pacing {
+      case .pause: max(time, last.end + .seconds(1))
+      case .tokenBucket: max(time, last.end, refillTime - .seconds(1))
+      case .unlimited: max(time, last.end)
+      }
+    refillTime = max(refillTime, start) + .seconds(1)
     syncs.append(Sync(start: start, end: start + length))
+  }
+
+  func status(preferring page: KubeProxySyncStatus.Page, now: Duration) -> KubeProxySyncStatus? {
+    if page == .health, pacing != .tokenBucket {
+      let end = Self.wallClockStart + (syncs.last { $0.end <= now }?.end ?? .zero)
+      let time = Timestamp(microseconds: 0).advanced(by: end).rfc3339Micro
+      return KubeProxySyncStatus(health: #"{"status":{"IPv4":{"lastUpdated":"\#(time)"}}}"#)
+    }
+    var status = KubeProxySyncStatus(metrics: metricsPage(now: now))
+    if status?.pausesBetweenSyncs == true {
+      let period = pacing == .unlimited ? "0s" : "1s"
+      status?.setPause(
+        fromConfiguration: #"{"kubeproxy.config.k8s.io":{"MinSyncPeriod":"\#(period)"}}"#)
+    }
+    return status
   }
 
   func hasRules(forChangeAt change: Duration, now: Duration) -> Bool {
@@ -46,6 +80,7 @@ private struct FakeKubeProxy {
       kubeproxy_sync_proxy_rules_duration_seconds_sum{ip_family="IPv4"} \(busy)
       kubeproxy_sync_proxy_rules_duration_seconds_count{ip_family="IPv4"} \(done.count)
       kubeproxy_sync_proxy_rules_service_changes_pending 0
+      kubernetes_build_info{git_tree_state="",major="1",minor="\(pacing == .tokenBucket ? "29" : "34+")"} 1
 
       """.utf8)
   }
@@ -57,16 +92,18 @@ private struct FakeKubeProxy {
   private static let start = ContinuousClock.now
 
   private static func snapshot(
-    _ addresses: [String], isLocal: Bool = false, endpointsOn nodes: Set<String> = ["node1"]
+    _ addresses: [String], isLocal: Bool = false, endpointsOn nodes: Set<String> = ["node1"],
+    hasUDP: Bool = true
   ) -> ServiceSnapshot {
     let key = NamespacedName(namespace: "shop", name: "web")
     let pool = ConfiguredPool(
       name: "gold", source: .testObject,
       ranges: ["192.0.2.0/24", "2001:db8::/64"].compactMap { AddressRange($0) })
+    var info = ServiceInfo(
+      key: key, addresses: addresses.compactMap { IPAddress($0) }, hasLocalTrafficPolicy: isLocal)
+    info.hasOnlyTCPPorts = !hasUDP
     return ServiceSnapshot(
-      key,
-      ServiceInfo(
-        key: key, addresses: addresses.compactMap { IPAddress($0) }, hasLocalTrafficPolicy: isLocal),
+      key, info,
       endpoints: UsableEndpoints(hasAny: !nodes.isEmpty, nodes: nodes),
       configuration: ValidatedConfiguration(pools: [pool]))
   }
@@ -86,56 +123,152 @@ private struct FakeKubeProxy {
     gate.handle(report, now: start + time, wallTime: FakeKubeProxy.wallClockStart + time)
   }
 
-  @Test(arguments: 0..<400 as Range<UInt64>)
-  func `An address is announced when kube-proxy has its rules, or after two seconds`(seed: UInt64) {
-    var random = SeededGenerator(seed: seed)
-    func milliseconds(_ range: ClosedRange<Int>) -> Duration {
-      .milliseconds(Int.random(in: range, using: &random))
-    }
-    var proxy = FakeKubeProxy()
-    // The speaker receives the change at 3 s. kube-proxy receives it at about the same time, among changes to other
-    // Services.
-    let change = Duration.seconds(3) + milliseconds(-45...45)
-    var others = (0..<Int.random(in: 0...6, using: &random)).map { _ in milliseconds(0...5000) }
-    others.append(change)
-    for time in others.sorted() {
-      proxy.recordChange(at: time, syncDuration: milliseconds(5...300))
-    }
-
+  /// Returns a gate that has read kube-proxy's metrics for an earlier Service.
+  private static func gate(knowing proxy: FakeKubeProxy) -> KubeProxySyncGate {
     var gate = KubeProxySyncGate(node: "node1")
-    let web = Self.snapshot(["192.0.2.1"])
-    #expect(Self.delayedAddresses(&gate, web, at: .seconds(3)) == Set(web.info?.addresses ?? []))
-    var now = Duration.seconds(3) + milliseconds(0...5)
-    while !gate.isEmpty {
-      let served = Self.handleReport(
-        &gate, KubeProxySyncStatus(metrics: proxy.metricsPage(now: now)), at: now)
-      if !served.isEmpty {
-        #expect(
-          proxy.hasRules(forChangeAt: change, now: now)
-            || now >= .seconds(3) + KubeProxySyncGate.timeout)
-        #expect(Self.delayedAddresses(&gate, web, at: now).isEmpty)
-      }
-      now += milliseconds(50...60)
-    }
-    #expect(now < .seconds(5.2))
+    _ = handleReport(&gate, proxy.status(preferring: .metrics, now: .zero), at: .zero)
+    return gate
   }
 
-  @Test func `A sync immediately after the change ends the wait`() {
+  /// Starts a wait, and answers its requests. Returns the pages that were read, and the time at which it ended.
+  private static func wait(
+    _ gate: inout KubeProxySyncGate, for snapshot: ServiceSnapshot, _ proxy: FakeKubeProxy,
+    creationTime: Duration? = nil, at time: Duration = .seconds(3)
+  ) throws -> (pages: [KubeProxySyncStatus.Page], end: Duration) {
+    if let creationTime { gate.recordCreation(of: snapshot.key, now: start + creationTime) }
+    #expect(delayedAddresses(&gate, snapshot, at: time) == Set(snapshot.info?.addresses ?? []))
+    var pages: [KubeProxySyncStatus.Page] = []
+    var now = time
+    while let next = gate.nextRequestTime, let page = gate.beginRequest(now: next) {
+      now = next - start + .milliseconds(1)
+      let status = try #require(proxy.status(preferring: page, now: now))
+      pages.append(status.page)
+      _ = handleReport(&gate, status, at: now)
+    }
+    #expect(delayedAddresses(&gate, snapshot, at: now).isEmpty)
+    return (pages, now)
+  }
+
+  @Test(arguments: 0..<400 as Range<UInt64>)
+  func `An address is announced when kube-proxy has its rules, or after two seconds`(seed: UInt64)
+    throws
+  {
+    var random = SeededGenerator(seed: seed)
+    func milliseconds(_ range: ClosedRange<Int>) -> Duration {
+      // Changes within a millisecond of a sync's start cannot be told apart from the one that triggered it.
+      .milliseconds(Int.random(in: range, using: &random) / 2 * 2)
+    }
+    for pacing in FakeKubeProxy.Pacing.allCases {
+      var proxy = FakeKubeProxy(pacing)
+      // The speaker receives the change at 3 s. kube-proxy receives it at about the same time, among changes to other
+      // Services.
+      let skew = milliseconds(-45...45)
+      let change = Duration.seconds(3) + skew
+      let creationTime = Bool.random(using: &random) ? milliseconds(2800...2998) : nil
+      var changes = (0..<Int.random(in: 0...6, using: &random)).map { _ in milliseconds(0...5000) }
+      changes.append(change)
+      if let creationTime { changes.append(creationTime + skew) }
+      for time in changes.sorted() {
+        proxy.recordChange(at: time, syncDuration: milliseconds(5...300))
+      }
+
+      var gate = KubeProxySyncGate(node: "node1")
+      if Bool.random(using: &random) { gate = Self.gate(knowing: proxy) }
+      let isLocal = Bool.random(using: &random)
+      let web = Self.snapshot(["192.0.2.1"], isLocal: isLocal, hasUDP: !isLocal)
+      let end = try Self.wait(&gate, for: web, proxy, creationTime: creationTime).end
+      #expect(proxy.hasRules(forChangeAt: change, now: end), "\(pacing)")
+      #expect(end < .seconds(5.01), "\(pacing)")
+    }
+  }
+
+  @Test(arguments: [false, true])
+  func `A new Service takes three requests for the health page`(hasUDP: Bool) throws {
     var proxy = FakeKubeProxy()
-    proxy.recordChange(at: .seconds(3), syncDuration: .milliseconds(40))
     var gate = KubeProxySyncGate(node: "node1")
-    let web = Self.snapshot(["192.0.2.1"])
-    _ = Self.delayedAddresses(&gate, web, at: .seconds(3))
-    #expect(
-      Self.handleReport(
-        &gate, KubeProxySyncStatus(metrics: proxy.metricsPage(now: .seconds(3))), at: .seconds(3))
-        == [])
-    let now = Duration.milliseconds(3060)
-    #expect(
-      Self.handleReport(&gate, KubeProxySyncStatus(metrics: proxy.metricsPage(now: now)), at: now)
-        == [
-          web.key
-        ])
+    // The first wait learns the length of the pause.
+    let expectations: [[KubeProxySyncStatus.Page]] = [
+      [.metrics, .health, .health], [.health, .health, .health],
+    ]
+    for (index, pages) in expectations.enumerated() {
+      let creation = Duration.seconds(10 * index)
+      let assignment = creation + .milliseconds(10)
+      proxy.recordChange(at: creation)
+      proxy.recordChange(at: assignment)
+      let web = Self.snapshot(["192.0.2.\(index + 1)"], hasUDP: hasUDP)
+      let wait = try Self.wait(&gate, for: web, proxy, creationTime: creation, at: assignment)
+      #expect(wait.pages == pages)
+      #expect(proxy.hasRules(forChangeAt: assignment, now: wait.end))
+      #expect(!proxy.hasRules(forChangeAt: assignment, now: wait.end - .milliseconds(51)))
+    }
+  }
+
+  @Test(arguments: [false, true], [false, true])
+  func `The wait for a first endpoint ends with the first request after the sync`(
+    isLocal: Bool, isBusy: Bool
+  ) throws {
+    for pacing in FakeKubeProxy.Pacing.allCases {
+      var proxy = FakeKubeProxy(pacing)
+      var gate = Self.gate(knowing: proxy)
+      if isBusy { proxy.recordChange(at: .seconds(2.5)) }
+      proxy.recordChange(at: .seconds(3))
+      let web = Self.snapshot(["192.0.2.1"], isLocal: isLocal, hasUDP: false)
+      let wait = try Self.wait(&gate, for: web, proxy)
+      #expect(wait.pages.count == 2, "\(pacing)")
+      #expect(wait.pages.contains(.metrics) == (isLocal || pacing == .tokenBucket), "\(pacing)")
+      #expect(proxy.hasRules(forChangeAt: .seconds(3), now: wait.end), "\(pacing)")
+      #expect(!proxy.hasRules(forChangeAt: .seconds(3), now: wait.end - .milliseconds(51)))
+    }
+  }
+
+  @Test(arguments: [10, 40, 100])
+  func `A pause that kube-proxy no longer makes delays only one Service`(syncMilliseconds: Int)
+    throws
+  {
+    var proxy = FakeKubeProxy()
+    var gate = Self.gate(knowing: proxy)
+    proxy.pacing = .unlimited
+    for index in 1...2 {
+      let creation = Duration.seconds(10 * index)
+      let assignment = creation + .milliseconds(12)
+      for time in [creation, assignment] {
+        proxy.recordChange(at: time, syncDuration: .milliseconds(syncMilliseconds))
+      }
+      let web = Self.snapshot(["192.0.2.\(index)"])
+      let wait = try Self.wait(&gate, for: web, proxy, creationTime: creation, at: assignment)
+      #expect(proxy.hasRules(forChangeAt: assignment, now: wait.end))
+      #expect(index == 1 || wait.end - creation < .milliseconds(300))
+    }
+  }
+
+  @Test(arguments: [false, true], [false, true])
+  func `Only UDP ports and the Local policy always cause a wait`(hasUDP: Bool, isLocal: Bool) {
+    var gate = KubeProxySyncGate(node: "node1")
+    func isDelayed(_ address: String, at time: Duration = .zero) -> Bool {
+      let web = Self.snapshot([address], isLocal: isLocal, hasUDP: hasUDP)
+      return !Self.delayedAddresses(&gate, web, at: time).isEmpty
+    }
+    #expect(isDelayed("192.0.2.1"))
+    gate.skipWait(for: Self.snapshot([]).key)
+    #expect(isDelayed("192.0.2.1") == (hasUDP || isLocal))
+    _ = Self.handleReport(&gate, nil, at: .zero)
+    #expect(isDelayed("192.0.2.2") == (hasUDP || isLocal))
+    #expect(isDelayed("192.0.2.3", at: KubeProxySyncGate.absenceLifetime))
+  }
+
+  @Test(
+    arguments: [
+      (#"{"MinSyncPeriod":"1s"}"#, .seconds(1)),
+      (#"{"mode":"","iptables":{"minSyncPeriod":"2s"}}"#, .seconds(2)),
+      (#"{"mode":"ipvs","iptables":{"minSyncPeriod":"1s"},"ipvs":{"minSyncPeriod":"0s"}}"#, .zero),
+      (#"{"MinSyncPeriod":1}"#, nil), ("[]", nil),
+    ] as [(String, Duration?)])
+  func `Reads the pause from both forms of the configuration`(settings: String, pause: Duration?)
+    throws
+  {
+    var status = try #require(KubeProxySyncStatus(metrics: FakeKubeProxy().metricsPage(now: .zero)))
+    status.setPause(fromConfiguration: #"{"kubeproxy.config.k8s.io":\#(settings)}"#)
+    #expect(status.pause == pause)
   }
 
   @Test func `No address is delayed if kube-proxy has never responded`() {
@@ -161,7 +294,7 @@ private struct FakeKubeProxy {
         == Set(["2001:db8::1"].compactMap { IPAddress($0) }))
     // The wait ends if the address is removed from the Service.
     #expect(Self.delayedAddresses(&gate, Self.snapshot(["192.0.2.1"])).isEmpty)
-    #expect(gate.isEmpty)
+    #expect(gate.nextRequestTime == nil)
   }
 
   @Test func `The first usable endpoint also starts a wait`() {
@@ -200,6 +333,7 @@ private struct FakeKubeProxy {
     let event = Duration.microseconds(time.microseconds) - .milliseconds(60)
     _ = gate.pendingAddresses(of: web, isPreexisting: false, now: Self.start)
     let now = Self.start + .milliseconds(60)
+    #expect(gate.beginRequest(now: now) == .metrics)
     #expect(gate.handle(report, now: now, wallTime: event + .milliseconds(60)) == [web.key])
   }
 

@@ -84,7 +84,7 @@ extension SpeakerFixture {
     connections: @escaping @Sendable () -> KernelConnections = { .current },
     client: APIClient? = nil,
     logger: Logger = Logger(label: "speaker"),
-    proxyStatus: @escaping @Sendable () async -> KubeProxySyncStatus? = { nil },
+    proxyStatus: @escaping KubeProxyClient.StatusReader = { _ in nil },
     runProbe: @escaping TCPProbe.Runner = { _ in .notSent }, time: TimeSource = .system,
     change: (inout SpeakerOptions) -> Void = { _ in },
     _ body: (RunningSpeaker<Announcer>) async throws -> Void

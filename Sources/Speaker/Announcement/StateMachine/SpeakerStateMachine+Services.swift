@@ -67,6 +67,7 @@ extension SpeakerStateMachine {
       from: hasStarted ? handledAddresses(old?.info) : handledAddresses(old?.info).nilIfEmpty,
       to: handledAddresses(info), now: now)
     guard hasStarted else { return }
+    if old == nil { syncGate.recordCreation(of: key, now: now) }
     for address in old?.info.addresses ?? [] where !isAssigned(address) {
       layer2.forget(address)
       effects.append(.addressReleased(address))
@@ -125,7 +126,6 @@ extension SpeakerStateMachine {
     var snapshot = snapshot(of: key)
     snapshot.pendingAddresses = syncGate.pendingAddresses(
       of: snapshot, isPreexisting: false, now: now)
-    if !snapshot.pendingAddresses.isEmpty, !isReadingProxyStatus { setTimer(.proxy, at: now) }
 
     let interfaces = localNode.interfaces
     if let change = layer2.reconcile(snapshot, cluster: cluster, interfaces: interfaces, now: now) {
@@ -146,6 +146,16 @@ extension SpeakerStateMachine {
       effects.append(.bgpChanged(key, change))
     }
     if case .draining(_, _, let deadline) = change.outcome { setTimer(.service(key), at: deadline) }
+    if !snapshot.pendingAddresses.isEmpty, !intendsToAnnounce(key) { syncGate.skipWait(for: key) }
+  }
+
+  private func intendsToAnnounce(_ key: NamespacedName) -> Bool {
+    if bgp[key] == .withheld(.kubeProxyPending) || bgp[key]?.announcement != nil { return true }
+    switch layer2[key] {
+    case nil: return false
+    case .withheld(let reason): return reason.isTemporary
+    case .announced, .interfacesMissing, .yielded: return true
+    }
   }
 
   /// Repeats the announcements of some addresses, except for those that may have a new recorded owner.

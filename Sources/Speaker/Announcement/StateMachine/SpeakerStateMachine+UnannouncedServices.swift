@@ -63,8 +63,9 @@ extension SpeakerStateMachine {
       if layer2.duplicateDetector.isWithheld(address) { return "another host is using \(address)" }
       owner = announcement.otherOwners[address] ?? localNode
     case .withheld(let reason):
-      let isTemporary = [.ownerUndecided, .kubeProxyPending, .starting].contains(reason)
-      guard let other = reason.owner else { return isTemporary ? nil : reason.descriptor.message }
+      guard let other = reason.owner else {
+        return reason.isTemporary ? nil : reason.descriptor.message
+      }
       owner = other
     }
     return mayHaveInterface(owner, for: address, of: service) ? nil : lackOfInterface(on: owner)

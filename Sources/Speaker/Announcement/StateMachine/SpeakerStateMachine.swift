@@ -98,8 +98,8 @@ package struct SpeakerStateMachine: Sendable {
     case setFailureDetection(FailureDetection)
     /// Send a probe, and reply with ``Input/probeResult(_:_:)``.
     indirect case probe(Probe)
-    /// Read kube-proxy's state, and reply with ``Input/proxyStatus(_:wallTime:)``.
-    case readProxyStatus
+    /// Read kube-proxy's state, preferably from this page, and reply with ``Input/proxyStatus(_:wallTime:)``.
+    case readProxyStatus(KubeProxySyncStatus.Page)
     case wake(at: ContinuousClock.Instant)
     /// The state of some nodes has changed. If that affects the candidates, all Services have been reconciled.
     case nodesChanged(affectsCandidates: Bool)
@@ -168,7 +168,6 @@ package struct SpeakerStateMachine: Sendable {
   /// The Services to reconcile before the current input has been handled.
   var dirtyServices: Set<NamespacedName> = []
   var effects: [Effect] = []
-  var isReadingProxyStatus = false
   var needsFullPass = false
   private var hasMembership = false
   private var hasCompletedRoutes = false
@@ -271,9 +270,7 @@ package struct SpeakerStateMachine: Sendable {
     case .handoverStatus(let status): localNode.metadata.handover = status
     case .probeResult(let probe, let result): record(result, of: probe, now: now)
     case .proxyStatus(let status, let wallTime):
-      isReadingProxyStatus = false
       dirtyServices.formUnion(syncGate.handle(status, now: now, wallTime: wallTime))
-      if !syncGate.isEmpty { setTimer(.proxy, at: now + KubeProxySyncGate.pollInterval) }
     case .start: start(now: now)
     case .timer: fireTimers(now: now)
     }
@@ -352,6 +349,8 @@ package struct SpeakerStateMachine: Sendable {
       hasCompletedRoutes = true
       effects.append(.completeInitialRoutes)
     }
+    if let page = syncGate.beginRequest(now: now) { effects.append(.readProxyStatus(page)) }
+    if let time = syncGate.nextRequestTime { setTimer(.proxy, at: time) }
     effects += prober.takeDueProbes(now: now).map(Effect.probe)
     if let deadline = prober.nextDeadline { setTimer(.probes, at: deadline) }
   }
@@ -433,9 +432,6 @@ package struct SpeakerStateMachine: Sendable {
     if due.contains(.assignOwners) { dirtyServices.formUnion(layer2.assignOwners(cluster)) }
     if due.contains(.reannounce) { reannounce(layer2.announcedAddresses) }
     if due.contains(.sample) { updateChecks(of: Set(prober.nodes), now: now) }
-    if due.contains(.proxy), !exchange(&isReadingProxyStatus, with: true) {
-      effects.append(.readProxyStatus)
-    }
   }
 }
 
