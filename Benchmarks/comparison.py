@@ -1,13 +1,23 @@
-"""What the benchmarks share: a control plane without kubelets, and a table that compares several builds."""
+"""What the benchmarks share: a control plane without kubelets, upstream's installation, and a table that compares several builds."""
 
+import json
 import os
+import re
 import statistics
 import sys
 import time
 import warnings
 
+from harness import NAMESPACE, UPSTREAM, guide
+from harness.commands import run
 from harness.control_plane import ControlPlane
+from harness.installation import Installation
 from harness.speakers import create_configuration, process_status
+from harness.upstream_images import import_upstream_images
+
+# The names of the builds whose results are published.
+OURS = "This project"
+THEIRS = "Upstream"
 
 
 def start_control_plane(addresses):
@@ -19,9 +29,27 @@ def start_control_plane(addresses):
     return plane
 
 
-def cpu_seconds(*processes):
+class UpstreamChart(Installation):
+    """Upstream's Helm chart with its default values, apart from the BGP backend."""
+
+    speaker_labels = "app.kubernetes.io/component=speaker"
+    speaker_workload = "daemonset/metallb-speaker"
+
+    def __init__(self, lab, uses_frr_k8s):
+        self.attach(lab, "upstream")
+        import_upstream_images(lab)
+        run(guide.commands("docs/installation/helm.md", "Create the namespace"))
+        run(f"helm install metallb {UPSTREAM}/chart -n {NAMESPACE} --set frrk8s.enabled={json.dumps(uses_frr_k8s)}")
+        self.wait_for_pods()
+
+
+def cpu_clock(pid):
     # This is the clock that clock_getcpuclockid(3) returns. The times in /proc have a resolution of only 10 ms.
-    return sum(time.clock_gettime(~process.pid << 3 | 2) for process in processes)
+    return time.clock_gettime(~pid << 3 | 2)
+
+
+def cpu_seconds(*processes):
+    return sum(cpu_clock(process.pid) for process in processes)
 
 
 def memory_mebibytes(process, field):
@@ -30,6 +58,11 @@ def memory_mebibytes(process, field):
 
 def private_mebibytes(process):
     return memory_mebibytes(process, "RssAnon")
+
+
+def write_results(file, results):
+    # Each list of values takes one line.
+    file.write_text(re.sub(r"\[\n[^]]*]", lambda match: json.dumps(json.loads(match[0])), json.dumps(results, indent=2)) + "\n")
 
 
 class Comparison:

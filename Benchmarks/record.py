@@ -18,15 +18,13 @@ import sys
 import time
 import traceback
 
-from harness import BINARIES, NAMESPACE, ROOT, UPSTREAM, faults, guide
+from comparison import OURS, THEIRS, UpstreamChart, write_results
+from harness import BINARIES, NAMESPACE, ROOT, UPSTREAM, faults
 from harness.commands import is_isolated, run
 from harness.installation import Installation
 from harness.lab import Lab
 from harness.traffic import Requests, Streams
-from harness.upstream_images import import_upstream_images
 
-OURS = "This project"
-THEIRS = "Upstream"
 THEIRS_WITH_FRR_K8S = "Upstream with frr-k8s"
 BUILDS = [f"{OURS}={BINARIES}/metallb", f"{THEIRS}={UPSTREAM}"]
 
@@ -38,20 +36,6 @@ def output(*command):
 def samples(*command):
     """Runs a benchmark that prints one sample per line, with tabs between the fields."""
     return [line.split("\t") for line in output("hack/lib/isolate", *command).splitlines() if "\t" in line]
-
-
-class UpstreamChart(Installation):
-    """Upstream's Helm chart with its default values, apart from the BGP backend."""
-
-    speaker_labels = "app.kubernetes.io/component=speaker"
-    speaker_workload = "daemonset/metallb-speaker"
-
-    def __init__(self, lab, uses_frr_k8s):
-        self.attach(lab, "upstream")
-        import_upstream_images(lab)
-        run(guide.commands("docs/installation/helm.md", "Create the namespace"))
-        run(f"helm install metallb {UPSTREAM}/chart -n {NAMESPACE} --set frrk8s.enabled={json.dumps(uses_frr_k8s)}")
-        self.wait_for_pods()
 
 
 def on_labs(measure_lab):
@@ -213,8 +197,7 @@ def save(environment, name, rows):
     if file.exists() and (earlier := json.loads(file.read_text()))["environment"] == environment:
         results = earlier
     results["benchmarks"][name] = rows
-    # Each list of values takes one line.
-    file.write_text(re.sub(r"\[\n[^]]*]", lambda match: json.dumps(json.loads(match[0])), json.dumps(results, indent=2)) + "\n")
+    write_results(file, results)
 
 
 def main():

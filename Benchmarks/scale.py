@@ -6,10 +6,7 @@ PATH is a `metallb` binary, or a directory with upstream's `controller` and `spe
 10,000 Services with 15 endpoints each, of which 100 are load balancers. To save time, the objects are written directly to etcd.
 """
 
-import base64
 import contextlib
-import copy
-import http.client
 import json
 import os
 import socket
@@ -18,8 +15,8 @@ import sys
 import time
 import uuid
 
+from bulk import TIME, clone, store, store_services
 from comparison import Comparison, cpu_seconds, private_mebibytes, start_control_plane
-from harness.api import new_object
 from harness.commands import run
 from harness.network import ETHERTYPE_ARP
 from harness.speakers import component_command, component_environment
@@ -27,31 +24,7 @@ from harness.speakers import component_command, component_environment
 NODE_ADDRESS = "198.51.100.2"
 SERVICES, LOAD_BALANCERS, NODES, SPEAKERS = 10_000, 100, 2_000, 50
 ROUNDS = 3
-TIME = "2026-01-01T00:00:00Z"
 ARP_SENDER_ADDRESS = slice(28, 32)
-
-
-def store(objects):
-    """Writes objects to etcd. The argument maps keys below /registry to objects."""
-    etcd, entries = http.client.HTTPConnection("127.0.0.1", plane.etcd_port), list(objects.items())
-    encode = lambda text: base64.b64encode(text.encode()).decode()
-    for start in range(0, len(entries), 100):
-        puts = [
-            {"requestPut": {"key": encode(f"/registry/{key}"), "value": encode(json.dumps(value))}}
-            for key, value in entries[start : start + 100]
-        ]
-        etcd.request("POST", "/v3/kv/txn", json.dumps({"success": puts}))
-        response = etcd.getresponse()
-        body = response.read()
-        assert response.status == 200, body
-    time.sleep(5)  # The API server fills its watch cache.
-
-
-def clone(template, name):
-    result = copy.deepcopy(template)
-    del result["metadata"]["resourceVersion"]
-    result["metadata"].update(name=name, uid=str(uuid.uuid4()))
-    return result
 
 
 def create(kind, name, labels=None, **fields):
@@ -79,7 +52,7 @@ def create_nodes():
     for i in range(2, NODES + 1):
         node = nodes[f"minions/n{i}"] = clone(first, f"n{i}")
         node["status"]["addresses"][0]["address"] = f"10.1.{i // 250}.{i % 250 + 1}"
-    store(nodes)
+    store(plane, nodes)
 
 
 def endpoint(service, index):
@@ -94,30 +67,8 @@ def endpoint(service, index):
 
 
 def create_services(numbers):
-    template = create("Service", "x", {"app": "x"}, spec={"selector": {"app": "x"}, "ports": [{"port": 80}]})
-    address_template = plane.api.get("IPAddress", template["spec"]["clusterIP"])
-    plane.api.delete("Service", "x")
-    objects = {}
-    for i in numbers:
-        name, cluster_ip = f"s{i}", f"10.96.{16 + i // 250}.{i % 250 + 1}"
-        service = objects[f"services/specs/default/{name}"] = clone(template, name)
-        service["spec"].update(clusterIP=cluster_ip, clusterIPs=[cluster_ip])
-        if i < LOAD_BALANCERS:
-            address = f"198.51.100.{100 + i}"
-            service["spec"].update(type="LoadBalancer", externalTrafficPolicy="Cluster", allocateLoadBalancerNodePorts=False)
-            service["metadata"]["annotations"] = {
-                "metallb.io/ip-allocated-from-pool": "pool",
-                "metallb.io/last-addresses": f"default/{name}={address}",
-            }
-            service["status"] = {"loadBalancer": {"ingress": [{"ip": address, "ipMode": "VIP"}]}}
-        allocation = objects[f"ipaddresses/{cluster_ip}"] = clone(address_template, cluster_ip)
-        allocation["spec"]["parentRef"]["name"] = name
-        labels = {"kubernetes.io/service-name": name, "app": "x"}
-        item = new_object("discovery.k8s.io/v1", "EndpointSlice", name, "default", labels, addressType="IPv4")
-        item["metadata"].update(uid=str(uuid.uuid4()), creationTimestamp=TIME)
-        item.update(ports=[{"name": "", "port": 80, "protocol": "TCP"}], endpoints=[endpoint(i, index) for index in range(15)])
-        objects[f"endpointslices/default/{name}"] = item
-    store(objects)
+    addresses = {i: f"198.51.100.{100 + i}" if i < LOAD_BALANCERS else None for i in numbers}
+    store_services(plane, addresses, lambda service: [endpoint(service, index) for index in range(15)])
 
 
 def received_megabytes():
