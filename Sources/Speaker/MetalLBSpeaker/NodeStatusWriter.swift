@@ -194,16 +194,21 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     guard delay <= .zero else {
       return reconciler.queue.add(queueKey(for: .due(subject)), after: delay)
     }
-    // Workers continue until their queue is empty, so only the first subject has to wake them.
-    let needsWorkers = state.withLock { state in
-      defer { state.immediateQueue.append(subject) }
-      return state.isStarted && state.immediateQueue.subjects.isEmpty
+    let workerCount = state.withLock { state in
+      state.immediateQueue.append(subject)
+      let waiting = state.immediateQueue.subjects.count
+      // Workers continue until their queue is empty, so only the first subjects have to wake them.
+      guard state.isStarted, waiting <= StatusReconciler.workersPerPriority else { return 0 }
+      let busy = state.needsRewriteByActiveSubject.count
+      return min(waiting + busy, StatusReconciler.workersPerPriority)
     }
-    if needsWorkers { wakeWorkers(for: .immediate) }
+    wakeWorkers(for: .immediate, count: workerCount)
   }
 
-  private func wakeWorkers(for priority: WritePriority) {
-    for worker in 0..<StatusReconciler.workersPerPriority {
+  private func wakeWorkers(
+    for priority: WritePriority, count: Int = StatusReconciler.workersPerPriority
+  ) {
+    for worker in 0..<count {
       reconciler.queue.add(queueKey(for: .write(priority, worker: worker)))
     }
   }
