@@ -47,6 +47,8 @@ OPERATOR = "Operator and webhooks (ms)"
 API_SERVER = "API server (ms)"
 # kube-proxy syncs at most once per second. A change can need a second sync, which must not delay the next change.
 PROXY_SECONDS = 2.2
+# A speaker checks a changed Service again after 2 seconds.
+CHECK_SECONDS = 2.3
 # A new speaker postpones some decisions for this long.
 STARTUP_SECONDS = 10
 # With more Services, upstream's controller would take most of the benchmark's time.
@@ -83,7 +85,7 @@ class Meter:
         wait_until(is_idle, "MetalLB uses less than 3% of a core", timeout=300, interval=0)
 
     @contextlib.contextmanager
-    def measuring(self, seconds=1):
+    def measuring(self, seconds=CHECK_SECONDS):
         """Yields a dictionary, which has the costs after the block. Measures for at least `seconds`, and until MetalLB is idle."""
         idle_seconds = 0.3
         costs = {}
@@ -98,7 +100,7 @@ class Meter:
         if PROXY in costs:
             costs["Speaker plus kube-proxy (ms)"] = costs[SPEAKER] + costs[PROXY]
 
-    def measure(self, change, seconds=1):
+    def measure(self, change, seconds=CHECK_SECONDS):
         with self.measuring(seconds) as costs:
             change()
         return costs
@@ -279,14 +281,14 @@ def measure_size(network, size, path):
         assert all(find_owners(api.wait_for_addresses(name), 0.1).values()), f"{name} is not announced"
         return {
             "new Service": creation,
-            "endpoint change": meter.measure(lambda: plane.create_endpoint(name, "10.63.0.2", "n1"), 0.5),
+            "endpoint change": meter.measure(lambda: plane.create_endpoint(name, "10.63.0.2", "n1")),
             "deletion": meter.measure(lambda: network.delete_services([number])),
         }
 
     def node_lifetime():
         return {
-            "a Node without a speaker comes": meter.measure(lambda: plane.create_node("other", node_address(2)), 0.7),
-            "a Node without a speaker goes": meter.measure(lambda: api.delete("Node", "other"), 0.7),
+            "a Node without a speaker comes": meter.measure(lambda: plane.create_node("other", node_address(2))),
+            "a Node without a speaker goes": meter.measure(lambda: api.delete("Node", "other")),
         }
 
     groups = {"Service": service_lifetime}

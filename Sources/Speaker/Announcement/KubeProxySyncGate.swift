@@ -43,8 +43,6 @@ package struct KubeProxySyncGate: Sendable {
     /// The time at which the Service was created, if that was just before the change. The creation starts a sync that
     /// misses the change.
     var creationTime: ContinuousClock.Instant?
-    /// Whether an early announcement could cut off UDP senders, or take traffic from a node that serves it. Otherwise,
-    /// it could only refuse connections to an address that did not work before.
     var isCritical: Bool
     var syncedFamilies: Set<AddressFamily> = []
     /// The families for which the last metrics page showed changes after the start of the last sync.
@@ -106,6 +104,7 @@ package struct KubeProxySyncGate: Sendable {
       if !new.isEmpty { startWait(for: new, of: service.info, now: now) }
     }
     guard var wait = waits[key] else { return [] }
+    wait.isCritical = service.info.isWaitCritical
     wait.addresses.formIntersection(addresses)
     waits[key] = wait.addresses.isEmpty ? nil : wait
     return wait.addresses
@@ -121,11 +120,10 @@ package struct KubeProxySyncGate: Sendable {
   ) {
     let creationTime = creationTimes[info.key].flatMap { now - $0 < Self.creationWindow ? $0 : nil }
     creationTimes[info.key] = nil
-    let isCritical = !info.hasOnlyTCPPorts || info.hasLocalTrafficPolicy
-    if let absenceExpiry, now < absenceExpiry, !isCritical { return }
+    if let absenceExpiry, now < absenceExpiry, !info.isWaitCritical { return }
     let wait = Wait(
       addresses: (waits[info.key]?.addresses ?? []).union(addresses), start: now,
-      creationTime: creationTime, isCritical: isCritical)
+      creationTime: creationTime, isCritical: info.isWaitCritical)
     if let nextRequestTime, !needsMetrics(wait) {
       // A burst of Services shares its requests.
       plannedRequestTime = min(nextRequestTime, requestTime(for: wait, now: now))
@@ -234,5 +232,14 @@ package struct KubeProxySyncGate: Sendable {
     if requestedPage == .health, needsMetrics(wait) { return now }
     let nextSync = wait.families.map { endOfPause(delaying: wait, in: $0) ?? now }.min() ?? now
     return min(max(nextSync, now) + Self.pollInterval, wait.start + Self.timeout)
+  }
+}
+
+extension ServiceInfo {
+  /// Whether an early announcement could cut off UDP senders, including those of another Service with the address, or
+  /// take traffic from a node that serves it. Otherwise, it could only refuse connections to an address that did not
+  /// work before.
+  fileprivate var isWaitCritical: Bool {
+    !hasOnlyTCPPorts || hasSharingAnnotation || hasLocalTrafficPolicy
   }
 }

@@ -93,7 +93,7 @@ private struct FakeKubeProxy {
 
   private static func snapshot(
     _ addresses: [String], isLocal: Bool = false, endpointsOn nodes: Set<String> = ["node1"],
-    hasUDP: Bool = true
+    hasUDP: Bool = true, isShared: Bool = false
   ) -> ServiceSnapshot {
     let key = NamespacedName(namespace: "shop", name: "web")
     let pool = ConfiguredPool(
@@ -102,6 +102,7 @@ private struct FakeKubeProxy {
     var info = ServiceInfo(
       key: key, addresses: addresses.compactMap { IPAddress($0) }, hasLocalTrafficPolicy: isLocal)
     info.hasOnlyTCPPorts = !hasUDP
+    info.hasSharingAnnotation = isShared
     return ServiceSnapshot(
       key, info,
       endpoints: UsableEndpoints(hasAny: !nodes.isEmpty, nodes: nodes),
@@ -241,19 +242,22 @@ private struct FakeKubeProxy {
     }
   }
 
-  @Test(arguments: [false, true], [false, true])
-  func `Only UDP ports and the Local policy always cause a wait`(hasUDP: Bool, isLocal: Bool) {
+  @Test(arguments: ["none", "UDP", "Local", "shared"])
+  func `UDP ports, the Local policy and shared addresses always cause a wait`(property: String) {
     var gate = KubeProxySyncGate(node: "node1")
-    func isDelayed(_ address: String, at time: Duration = .zero) -> Bool {
-      let web = Self.snapshot([address], isLocal: isLocal, hasUDP: hasUDP)
+    func isDelayed(_ address: String, _ property: String, at time: Duration = .zero) -> Bool {
+      let web = Self.snapshot(
+        [address], isLocal: property == "Local", hasUDP: property == "UDP",
+        isShared: property == "shared")
       return !Self.delayedAddresses(&gate, web, at: time).isEmpty
     }
-    #expect(isDelayed("192.0.2.1"))
+    // The Service gains the property during its wait.
+    #expect(isDelayed("192.0.2.1", "none") && isDelayed("192.0.2.1", property))
     gate.skipWait(for: Self.snapshot([]).key)
-    #expect(isDelayed("192.0.2.1") == (hasUDP || isLocal))
+    #expect(isDelayed("192.0.2.1", property) == (property != "none"))
     _ = Self.handleReport(&gate, nil, at: .zero)
-    #expect(isDelayed("192.0.2.2") == (hasUDP || isLocal))
-    #expect(isDelayed("192.0.2.3", at: KubeProxySyncGate.absenceLifetime))
+    #expect(isDelayed("192.0.2.2", property) == (property != "none"))
+    #expect(isDelayed("192.0.2.3", property, at: KubeProxySyncGate.absenceLifetime))
   }
 
   @Test(
