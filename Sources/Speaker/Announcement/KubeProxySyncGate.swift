@@ -21,7 +21,7 @@ package import NetworkAddresses
 ///  Service created   address assigned
 ///                ▼   ▼
 ///  kube-proxy    ├─ sync ─┤·········· pause ··········├─ sync ─┤
-///  requests          ▲      ▲                                    ▲
+///  requests          ▲                ▲                          ▲
 /// ```
 package struct KubeProxySyncGate: Sendable {
   package static let timeout = Duration.seconds(2)
@@ -104,7 +104,7 @@ package struct KubeProxySyncGate: Sendable {
       if !new.isEmpty { startWait(for: new, of: service.info, now: now) }
     }
     guard var wait = waits[key] else { return [] }
-    wait.isCritical = service.info.isWaitCritical
+    wait.isCritical = service.info.isWaitCritical(isNew: wait.creationTime != nil)
     wait.addresses.formIntersection(addresses)
     waits[key] = wait.addresses.isEmpty ? nil : wait
     return wait.addresses
@@ -120,10 +120,11 @@ package struct KubeProxySyncGate: Sendable {
   ) {
     let creationTime = creationTimes[info.key].flatMap { now - $0 < Self.creationWindow ? $0 : nil }
     creationTimes[info.key] = nil
-    if let absenceExpiry, now < absenceExpiry, !info.isWaitCritical { return }
+    let isCritical = info.isWaitCritical(isNew: creationTime != nil)
+    if let absenceExpiry, now < absenceExpiry, !isCritical { return }
     let wait = Wait(
       addresses: (waits[info.key]?.addresses ?? []).union(addresses), start: now,
-      creationTime: creationTime, isCritical: info.isWaitCritical)
+      creationTime: creationTime, isCritical: isCritical)
     if let nextRequestTime, !needsMetrics(wait) {
       // A burst of Services shares its requests.
       plannedRequestTime = min(nextRequestTime, requestTime(for: wait, now: now))
@@ -213,16 +214,17 @@ package struct KubeProxySyncGate: Sendable {
     return isOutstanding ? epoch + end : nil
   }
 
+  /// Returns whether the Service's creation has started a sync whose end has not been seen yet.
+  private func isSyncingCreation(for wait: Wait, in family: AddressFamily) -> Bool {
+    guard let epoch, let creationTime = wait.creationTime, let end = history.endOfPause(in: family)
+    else { return false }
+    return epoch + end <= creationTime
+  }
+
   private func needsMetrics(_ wait: Wait) -> Bool {
-    func wasIdleAtCreation(_ family: AddressFamily) -> Bool {
-      guard let epoch, let creationTime = wait.creationTime,
-        let end = history.endOfPause(in: family)
-      else { return false }
-      return epoch + end <= creationTime
-    }
-    return !wait.acceptsEstimate
+    !wait.acceptsEstimate
       && wait.families.contains {
-        endOfPause(delaying: wait, in: $0) == nil && !wasIdleAtCreation($0)
+        endOfPause(delaying: wait, in: $0) == nil && !isSyncingCreation(for: wait, in: $0)
       }
   }
 
@@ -230,8 +232,17 @@ package struct KubeProxySyncGate: Sendable {
   {
     // The duration of a sync is known only if the metrics were also read before it ended.
     if requestedPage == .health, needsMetrics(wait) { return now }
-    let nextSync = wait.families.map { endOfPause(delaying: wait, in: $0) ?? now }.min() ?? now
-    return min(max(nextSync, now) + Self.pollInterval, wait.start + Self.timeout)
+    let times = wait.families.compactMap { family -> ContinuousClock.Instant? in
+      guard let pause = history.pause else { return now }
+      // The end of that sync stays on the health page for the whole pause.
+      if isSyncingCreation(for: wait, in: family) {
+        return wait.creationTime.map { $0 + pause / 2 }
+      }
+      // No traffic depends on a new Service yet, so leave its sync more time to finish.
+      let allowance = wait.creationTime == nil ? Self.pollInterval : Self.pollInterval * 2
+      return endOfPause(delaying: wait, in: family).map { $0 + allowance } ?? now
+    }
+    return min(max(times.min() ?? now, now + Self.pollInterval), wait.start + Self.timeout)
   }
 }
 
@@ -239,7 +250,7 @@ extension ServiceInfo {
   /// Whether an early announcement could cut off UDP senders, including those of another Service with the address, or
   /// take traffic from a node that serves it. Otherwise, it could only refuse connections to an address that did not
   /// work before.
-  fileprivate var isWaitCritical: Bool {
-    !hasOnlyTCPPorts || hasSharingAnnotation || hasLocalTrafficPolicy
+  fileprivate func isWaitCritical(isNew: Bool) -> Bool {
+    !hasOnlyTCPPorts || hasSharingAnnotation || hasLocalTrafficPolicy && !isNew
   }
 }

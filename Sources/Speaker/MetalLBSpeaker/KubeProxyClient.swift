@@ -60,11 +60,14 @@ struct KubeProxyClient: Sendable {
   }
 
   static func get(_ url: String, timeout: TimeAmount = timeout) async -> [UInt8]? {
-    guard
-      let response = try? await httpClient.execute(
-        HTTPClientRequest(url: url), timeout: timeout), response.status == .ok,
-      let body = try? await response.body.collect(upTo: maximumBodySize)
-    else { return nil }
-    return Array(buffer: body)
+    guard let request = try? HTTPClient.Request(url: url) else { return nil }
+    // Collecting the body on the event loop wakes this task only once.
+    let accumulator = ResponseAccumulator(request: request, maxBodySize: maximumBodySize)
+    let task = httpClient.execute(
+      request: request, delegate: accumulator, deadline: .now() + timeout)
+    guard let response = try? await task.futureResult.get(), response.status == .ok else {
+      return nil
+    }
+    return response.body.map { Array(buffer: $0) } ?? []
   }
 }

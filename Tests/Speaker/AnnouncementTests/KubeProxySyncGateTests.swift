@@ -200,7 +200,7 @@ private struct FakeKubeProxy {
       let wait = try Self.wait(&gate, for: web, proxy, creationTime: creation, at: assignment)
       #expect(wait.pages == pages)
       #expect(proxy.hasRules(forChangeAt: assignment, now: wait.end))
-      #expect(!proxy.hasRules(forChangeAt: assignment, now: wait.end - .milliseconds(51)))
+      #expect(!proxy.hasRules(forChangeAt: assignment, now: wait.end - .milliseconds(100)))
     }
   }
 
