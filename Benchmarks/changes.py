@@ -2,7 +2,7 @@
 
 Parts:
   services  A load balancer is created, loses an endpoint and is deleted, on three nodes with kube-proxy.
-  others    The other everyday changes, on the same nodes and in one round.
+  others    The other everyday changes, on the same nodes.
   sizes     Changes among few and many load balancers, with one speaker and without kube-proxy.
 
 Run it as root and on an idle machine, with hack/bench changes. Each value is saved in .build/changes.json immediately.
@@ -10,16 +10,13 @@ Run it as root and on an idle machine, with hack/bench changes. Each value is sa
 
 import argparse
 import contextlib
-import functools
 import itertools
 import json
 import os
 import re
 import socket
 import statistics
-import sys
 import time
-import traceback
 
 from bulk import store_services
 from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock, start_control_plane, write_results
@@ -160,7 +157,7 @@ class LabChanges:
         for node in lab.nodes:
             lab.on(node, ["nft", rules])
         time.sleep(max(0, start + STARTUP_SECONDS - time.monotonic()))
-        self.meter = Meter(self.find_processes(), rest_seconds=6)
+        self.meter = None
 
     def find_processes(self):
         pids = {CONTROLLER: [], OPERATOR: [], API_SERVER: self.lab.processes("control", "kube-apiserver"), SPEAKER: []}
@@ -209,8 +206,9 @@ class LabChanges:
         }
 
     def services(self):
-        yield "One second at rest", self.meter.rest
         for _ in range(options.rounds):
+            self.meter = Meter(self.find_processes(), rest_seconds=3)
+            yield "One second at rest", self.meter.rest
             creations = []
             for case in filter(is_selected, CASES):
                 changes = repeat(lambda: self.service_lifetime(*CASES[case]))
@@ -220,6 +218,13 @@ class LabChanges:
                 yield "Mean of all new Services", mean(creations)
 
     def others(self):
+        self.meter = Meter(self.find_processes(), rest_seconds=3)
+        for number in range(options.rounds):
+            changes = self.other_changes(f"{number}")
+            for title in filter(is_selected, changes):
+                yield title, self.measure(changes[title], 1)
+
+    def other_changes(self, value):
         api = self.api
         node = self.lab.nodes[0]
         container = {"name": "web", "image": "docker.io/lab/echo:1"}
@@ -237,34 +242,42 @@ class LabChanges:
                 api.patch("Node", node, spec={"unschedulable": is_cordoned})
                 time.sleep(1)
 
-        changes = {
+        return {
             "A ClusterIP Service comes and goes": lambda: come_and_go(service, 1.1),
-            "A load balancer is annotated": lambda: api.patch("Service", "web", metadata={"annotations": {"benchmark": "a"}}),
-            "A Namespace is labeled": lambda: self.label("Namespace", "default", "a"),
-            "A Secret is created in MetalLB's namespace": lambda: api.apply(new_object("v1", "Secret", "other", NAMESPACE)),
+            "A load balancer is annotated": lambda: api.patch("Service", "web", metadata={"annotations": {"benchmark": value}}),
+            "A Namespace is labeled": lambda: self.label("Namespace", "default", value),
+            "A Secret is created in MetalLB's namespace": lambda: api.apply(new_object("v1", "Secret", value, NAMESPACE)),
             "A Node reports its status": lambda: api.patch("Node", node, strategy="strategic-merge", status=heartbeat),
-            "A Node is labeled": lambda: self.label("Node", node, "a"),
+            "A Node is labeled": lambda: self.label("Node", node, value),
             "An address is added to a pool": lambda: add_address(api, "layer2"),
-            "A BGP community is added": lambda: api.patch("BGPAdvertisement", "bgp", spec={"communities": ["64512:1"]}),
+            "A BGP community is added": lambda: api.patch("BGPAdvertisement", "bgp", spec={"communities": [f"64512:{value}"]}),
             "An unrelated Pod comes and goes": lambda: come_and_go(pod, 2),
             "A Node is cordoned and uncordoned": cordon,
         }
-        for title in filter(is_selected, changes):
-            yield title, self.measure(changes[title], 1)
 
 
-def measure_lab(path, parts):
-    is_upstream = os.path.isdir(path)
-    with Lab(LabOptions(arguments=() if is_upstream else ("--metallb", path))) as lab, lab.as_client():
-        changes = LabChanges(lab, is_upstream)
+def compare_labs(parts):
+    """Runs a lab for each build. They take turns after every change, because the speed of a machine drifts."""
+    with contextlib.ExitStack() as stack:
+        installations = {}
+        for name, path in paths.items():
+            is_upstream = os.path.isdir(path)
+            lab = stack.enter_context(Lab(LabOptions(arguments=() if is_upstream else ("--metallb", path))))
+            with lab.as_client():
+                installations[name] = LabChanges(lab, is_upstream)
         for part in parts:
-            yield from ((part, *result) for result in getattr(changes, part)())
+            steps = {name: getattr(changes, part)() for name, changes in installations.items()}
+            for name in itertools.cycle(steps):
+                with installations[name].lab.as_client():
+                    if not (result := next(steps[name], None)):
+                        break
+                add_result(name, part, *result)
 
 
 # Without kube-proxy
 
 
-def measure_size(network, size, path):
+def measure_size(network, size, path, rounds):
     plane = network.plane
     api = plane.api
     has_controller = size <= UPSTREAM_CONTROLLER_LIMIT or not os.path.isdir(path)
@@ -308,7 +321,8 @@ def measure_size(network, size, path):
         network.wait_for_statuses(speaker, "ServiceL2Status", size, timeout=300)
         time.sleep(max(0, start + STARTUP_SECONDS - 3 - time.monotonic()))
         meter = Meter(pids, rest_seconds=3)
-        for group in list(filter(is_selected, groups)) * options.rounds:
+        service_lifetime()  # The first change runs code for the first time.
+        for group in list(filter(is_selected, groups)) * rounds:
             for change, costs in repeat(groups[group]).items():
                 yield "sizes", f"{size:,} Services: {change}", costs
 
@@ -324,24 +338,20 @@ def compare_sizes():
         endpoints = [{"addresses": ["10.64.0.1"], "nodeName": "n1", "conditions": {"ready": True}}]
         for previous, size in itertools.pairwise([0, *sorted(options.sizes)]):
             store_services(plane, {number: service_address(number) for number in range(previous, size)}, lambda _: endpoints)
-            compare(f"{size:,} Services", functools.partial(measure_size, network, size))
+            # The builds take turns only with the smallest size, where a start is quick and the results are closest.
+            turns = options.rounds if previous == 0 else 1
+            for name in list(paths) * turns:
+                for result in measure_size(network, size, paths[name], options.rounds // turns):
+                    add_result(name, *result)
 
 
 # Results
 
 
-def compare(title, measure):
-    """Calls `measure` with the path of each build, even after a failure. It yields tuples of part, change and costs."""
-    for name, path in Comparison(builds).paths.items():
-        print(f"== {time.strftime('%T')} {title}: {name}", file=sys.stderr, flush=True)
-        try:
-            for part, change, costs in measure(path):
-                for quantity, value in costs.items():
-                    tables[part].add(name, f"{change}: {quantity}", round(value, 2))
-                write_results(ROOT / ".build/changes.json", {part: table.rows for part, table in tables.items()})
-        except Exception:
-            traceback.print_exc()
-            failures.append(f"{title}: {name}")
+def add_result(name, part, change, costs):
+    for quantity, value in costs.items():
+        tables[part].add(name, f"{change}: {quantity}", round(value, 2))
+    write_results(ROOT / ".build/changes.json", {part: table.rows for part, table in tables.items()})
 
 
 def record():
@@ -392,19 +402,17 @@ def parse_options():
 
 def main():
     if lab_parts := [part for part in options.parts if part != "sizes"]:
-        compare("Three nodes", lambda path: measure_lab(path, lab_parts))
+        compare_labs(lab_parts)
     if "sizes" in options.parts:
         compare_sizes()
     for part, table in tables.items():
         table.print_table(part)
     if options.record:
         record()
-    if failures:
-        sys.exit(f"error: these measurements failed: {'; '.join(failures)}")
 
 
 options = parse_options()
 builds = options.builds + ([f"{THEIRS}={UPSTREAM}"] if UPSTREAM else [])
 tables = {part: Comparison(builds) for part in options.parts}
-failures = []
+paths = Comparison(builds).paths
 main()
