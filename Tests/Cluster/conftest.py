@@ -74,7 +74,8 @@ def pytest_collection_finish(session):
     def describe(test):
         uses_lab = "lab" in test.fixturenames or test.get_closest_marker("lab")
         lab = str(marker_options(test, "lab")) if uses_lab else None
-        return {"id": test.nodeid, "file": test.path.name, "tier": tier_of(test), "lab": lab}
+        needs = [need for marker in test.iter_markers("needs") for need in marker.args]
+        return {"id": test.nodeid, "file": test.path.name, "tier": tier_of(test), "lab": lab, "needs": needs}
 
     if file := session.config.option.list:
         file.write_text(json.dumps([describe(test) for test in session.items]))
@@ -120,9 +121,19 @@ def pytest_runtest_makereport(item, call):
             f"--{name}={item.config.getoption(name)}" for name in ("seed", "minutes") if f"--{name}" in " ".join(arguments)
         ]
         options += ["--control"] if item.config.option.control else []
+        # The tiers select the build.
+        options += [f"--tier={tier}" for tier in item.config.option.tier or []]
         notes.append(f"Repeat: hack/test cluster {shlex.join([*options, item.nodeid])}")
         report.longrepr = "\n".join([report.longreprtext, "", *notes])
     return report
+
+
+def pytest_terminal_summary(terminalreporter):
+    """Prints what tests have reported with `record_property("note", text)`."""
+    for report in terminalreporter.getreports("passed"):
+        for name, text in report.user_properties:
+            if name == "note":
+                terminalreporter.write_line(f"Note: {report.nodeid}: {text}")
 
 
 @pytest.fixture(autouse=True)

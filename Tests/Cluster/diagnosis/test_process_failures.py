@@ -1,4 +1,4 @@
-"""Crashes, hangs and the host's libraries, with the debug build. See also test_release_binaries.py."""
+"""Crashes, hangs and the host's libraries. See also test_release_binaries.py."""
 
 import re
 import signal
@@ -58,11 +58,13 @@ def test_a_component_with_a_stuck_control_loop_is_restarted(lab, installation):
         "component=controller": "MetalLBController23ConfigurationReconcilerC9reconcile.*ResultOyF$",
         "control-plane=controller-manager": "InstallationReconcilerC9reconcile.*ResultOyYaKF$",
     }
+    # Only the release build has a separate symbol file.
+    symbols = next(BINARIES.glob("metallb.debug"), BINARIES / "metallb")
     pods = []
     for labels, pattern in loops.items():
         pod = lab.api.list("Pod", NAMESPACE, labels)[0]
         pods.append(pod["metadata"]["name"])
-        [function] = machine_code.functions(BINARIES / "metallb", pattern)
+        [function] = machine_code.functions(symbols, pattern)
         machine_code.overwrite(*lab.pod_processes(pod), function.start, machine_code.BLOCK_FOREVER)
     # Give each loop some work.
     installation.create_layer2_pool()

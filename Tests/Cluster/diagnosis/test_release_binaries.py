@@ -1,5 +1,6 @@
 """What only the static, stripped and optimized binaries of hack/build can show."""
 
+import platform
 import re
 import shutil
 import socket
@@ -15,7 +16,7 @@ from harness.network import Network
 from harness.traffic import wait_until_serving
 from harness.waiting import wait_until
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("release-build")]
 on_release_lab = pytest.mark.lab(nodes=2, arguments=("--metallb", str(RELEASE_BINARIES / "metallb")))
 
 SYMBOLS = RELEASE_BINARIES / "metallb.debug"
@@ -28,6 +29,15 @@ BUGS = {
 }
 
 
+def test_the_binary_stays_within_its_size_budget(record_property):
+    """Every node downloads the binary, and one careless import can double its size. Only amd64 has a budget."""
+    size = (RELEASE_BINARIES / "metallb").stat().st_size
+    record_property("note", f"metallb has {size:,} bytes on {platform.machine()}")
+    if platform.machine() == "x86_64":
+        assert size <= 49_500_000, "look for a new dependency, or an import of Foundation"
+
+
+@pytest.mark.needs("packages:dnsmasq-base", "libc:bullseye", "libc:trixie")
 @pytest.mark.parametrize("binary", ["metallb", "kubectl-metallb"])
 @pytest.mark.parametrize("suite", ["bullseye", "trixie"])
 def test_names_are_resolved_on_older_and_newer_systems(isolation, suite, binary, tmp_path):

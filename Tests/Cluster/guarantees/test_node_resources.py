@@ -54,6 +54,7 @@ def test_a_speaker_keeps_working_while_nobody_reads_its_log(network, tmp_path):
 
 
 @pytest.mark.release
+@pytest.mark.needs("release-build")
 @pytest.mark.parametrize("locked_bytes", [8 << 20, 64 << 10])
 def test_a_speaker_works_in_24_mebibytes_whether_or_not_it_may_lock_pages(network, locked_bytes):
     with SmallCluster(network, RELEASE, bfd_interval=300) as cluster, SmallNode(RELEASE, 24, locked_bytes=locked_bytes) as node:
@@ -66,6 +67,7 @@ def test_a_speaker_works_in_24_mebibytes_whether_or_not_it_may_lock_pages(networ
 
 
 @pytest.mark.release
+@pytest.mark.needs("release-build")
 def test_bfd_gossip_and_arp_do_not_wait_for_the_disk(network):
     with SmallCluster(network, RELEASE, bfd_interval=300) as cluster, SmallNode(RELEASE, 64, disk_megabytes_per_second=5) as node:
         with network.start_speaker(node.path, 1, wrapper=node.wrapper) as speaker:
@@ -79,6 +81,7 @@ def test_bfd_gossip_and_arp_do_not_wait_for_the_disk(network):
 
 
 @pytest.mark.release
+@pytest.mark.needs("release-build")
 def test_memory_does_not_peak_while_several_speakers_write_thousands_of_statuses(network):
     with SmallCluster(network, RELEASE, services=5000) as cluster, network.start_speaker(RELEASE, 1) as speaker:
         for kind in "ServiceL2Status", "ServiceBGPStatus":
@@ -88,6 +91,7 @@ def test_memory_does_not_peak_while_several_speakers_write_thousands_of_statuses
 
 
 @pytest.mark.release
+@pytest.mark.needs("release-build")
 def test_a_speaker_has_few_threads_on_384_cores(network):
     with SmallCluster(network, RELEASE, bfd_interval=300) as cluster:
         with network.start_speaker(RELEASE, 1, wrapper=many_cores(384)) as speaker:

@@ -129,6 +129,7 @@ def syft(*arguments):
 
 
 @pytest.mark.parametrize("image", ["metallb", "must-gather"])
+@pytest.mark.needs("program:syft")
 def test_syft_finds_every_package_by_default(images, image):
     report = syft(images / f"{image}.tar")
     expected = [(short(name), package["versionInfo"]) for name, package in declared(images / f"{image}.root").items()]
@@ -138,6 +139,7 @@ def test_syft_finds_every_package_by_default(images, image):
     assert debian == {name: source_package(name)[0] for name in declared(images / f"{image}.root", "deb")}
 
 
+@pytest.mark.needs("program:syft")
 def test_syft_recognizes_swift_packages_with_the_documented_option(images, root):
     option = re.search("`(--select-catalogers.*?)`", (ROOT / "docs/operations/security.md").read_text())[1]
     packages = syft(images / "metallb.tar", *option.split())["artifacts"]
@@ -145,6 +147,7 @@ def test_syft_recognizes_swift_packages_with_the_documented_option(images, root)
 
 
 @pytest.mark.parametrize("target", ["image --input metallb", "image --input must-gather", "sbom sbom.json"])
+@pytest.mark.needs("program:trivy")
 def test_trivy_finds_every_package_under_the_name_that_advisories_use(images, target):
     def trivy(target):
         # The license scanner reads the same packages as the vulnerability scanner, and needs no database.
@@ -162,6 +165,7 @@ def test_trivy_finds_every_package_under_the_name_that_advisories_use(images, ta
 
 
 @pytest.mark.parametrize("place", ["WSL", "a container"])
+@pytest.mark.needs("packages:podman")
 def test_documented_command_reaches_the_cluster(isolation, images, control_plane, tmp_path, place):
     # Podman's default limits can exceed those of a container in which the tests run.
     (tmp_path / "containers.conf").write_text('[containers]\ndefault_ulimits = ["nofile=1024:1024", "nproc=1024:1024"]')

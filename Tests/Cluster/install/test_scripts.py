@@ -112,15 +112,6 @@ def test_lab_prints_the_compiler_output_only_if_the_build_fails(workstation):
     assert workstation.run("hack/lab --help", fails=True)[-2:] == ["cause", "error: the build of metallb failed"]
 
 
-def test_release_build_fails_above_its_size_budget(workstation, tmp_path):
-    workstation.fake({"hack/lib/install-packages": "true", "swift": "pwd", "./metallb": "true"})
-    workstation.fake({"llvm-objcopy": 'shift $(($# - 2)); /bin/cp "$@"'})
-    os.truncate(tmp_path / "metallb", 45_000_000)
-    workstation.run("hack/build")
-    os.truncate(tmp_path / "metallb", 50_000_000)
-    assert "exceeds the budget" in workstation.run("hack/build", fails=True)[-1]
-
-
 @pytest.mark.parametrize("binary", ["metallb", "kubectl-metallb"])
 def test_foundation_essentials_is_the_only_linked_part_of_foundation(binary):
     """The other parts would add 44 MB of ICU to a release. An import or a dependency's default traits can link them."""

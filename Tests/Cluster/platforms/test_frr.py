@@ -11,10 +11,11 @@ from harness.traffic import repeating
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.release
+needs_newer_frr = pytest.mark.needs("newer-frr")
 
 CONFIGURATIONS = [
-    pytest.param(root, file, id=f"{name}-{file.stem}", marks=[pytest.mark.ci] if (root, file.stem) == ("/", "overrides") else [])
-    for name, root in {"installed": "/", "newer": NEWER_FRR}.items()
+    pytest.param(root, file, id=f"{name}-{file.stem}", marks=pytest.mark.ci if (root, file.stem) == ("/", "overrides") else needs)
+    for name, root, needs in [("installed", "/", []), ("newer", NEWER_FRR, needs_newer_frr)]
     for file in sorted((ROOT / "Tests/Speaker/FRRTests/Golden").glob("*.conf"))
 ]
 
@@ -37,6 +38,7 @@ def test_applying_a_configuration_again_changes_nothing(root, file):
         assert frr.vtysh("-c", "show running-config") == applied
 
 
+@needs_newer_frr
 @pytest.mark.parametrize("path", ["livez", "metrics"])
 def test_polling_during_a_reload_loses_no_prefix_list(control_plane, path):
     count = 250

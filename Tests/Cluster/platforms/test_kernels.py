@@ -18,9 +18,13 @@ from platforms import emulation
 from platforms.common import CONTROLLER, cached_mac, eventually, exchange, wait_for_icmp_replies
 from platforms.emulation import BOND, BRIDGE, CLUSTER, OVS, PLAIN, VLAN, VLAN_ON_BOND, VLAN_ON_BRIDGE, VRF, router
 
-pytestmark = [pytest.mark.ci, pytest.mark.skipif(platform.machine() != "x86_64", reason="needs an amd64 machine")]
+pytestmark = [
+    pytest.mark.needs("emulator"),
+    pytest.mark.skipif(platform.machine() != "x86_64", reason="needs an amd64 machine"),
+]
 
-SUITES = ["bookworm", *(pytest.param(suite, marks=pytest.mark.release) for suite in ("bullseye", "trixie"))]
+TIERS = {"bookworm": pytest.mark.ci, "bullseye": pytest.mark.release, "trixie": pytest.mark.release}
+SUITES = [pytest.param(suite, marks=[tier, pytest.mark.needs(f"kernel:{suite}")]) for suite, tier in TIERS.items()]
 
 
 @pytest.fixture(scope="module", params=SUITES)

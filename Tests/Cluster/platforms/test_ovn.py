@@ -33,7 +33,11 @@ class Handler(socketserver.BaseRequestHandler):
             self.request.sendall(sys.argv[1].encode())
 socketserver.ThreadingTCPServer(("", 8080), Handler).serve_forever()"""
 
-pytestmark = [pytest.mark.ci, pytest.mark.control_plane(lan=f"{ROUTER}/24")]
+pytestmark = [
+    pytest.mark.ci,
+    pytest.mark.control_plane(lan=f"{ROUTER}/24"),
+    pytest.mark.needs("packages:openvswitch-switch ovn-central ovn-host ethtool"),
+]
 
 
 class Node:

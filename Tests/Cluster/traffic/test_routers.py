@@ -21,7 +21,12 @@ from harness.routers import BIRD, FRR, SAMPLES
 from harness.traffic import Requests, Streams, connects, ip_version, repeating, wait_until_serving
 from harness.waiting import wait_until, wait_until_empty
 
-pytestmark = [pytest.mark.release, pytest.mark.lab(label="routers")]
+pytestmark = [
+    pytest.mark.release,
+    pytest.mark.lab(label="routers"),
+    pytest.mark.needs("router:bookworm-frr", "router:trixie-frr"),
+    pytest.mark.needs("router:bookworm-bird2", "router:trixie-bird2", "router:trixie-bird3"),
+]
 each_node = pytest.mark.parametrize("node", ["node-1", "node-2", "node-3"])
 
 ROUTERS = {"bookworm-frr": FRR, "trixie-frr": FRR, "bookworm-bird2": BIRD, "trixie-bird2": BIRD, "trixie-bird3": BIRD}
