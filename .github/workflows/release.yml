@@ -1,4 +1,5 @@
 # Releases the commit of a tag such as v1.0.0. Each architecture is tested and built where it runs; one machine joins and signs them.
+# A manual run tests and builds, but publishes nothing.
 #
 # The repository's variable REGISTRY says where to, as HOST/PATH. The password is the workflow's own token, unless there is a secret REGISTRY_PASSWORD.
 # The variable UPSTREAM_REGISTRY is the HOST/PATH of upstream MetalLB's images, which the compatibility tests run.
@@ -6,6 +7,13 @@ name: release
 on:
   push:
     tags: ['v*']
+  workflow_dispatch:
+    inputs:
+      version:
+        description: The version of the selected commit. Nothing is published.
+        required: true
+env:
+  RELEASE_VERSION: ${{ inputs.version || github.ref_name }}
 permissions:
   contents: read
 jobs:
@@ -14,7 +22,7 @@ jobs:
     timeout-minutes: 5
     steps:
     - uses: actions/checkout@v5
-    - run: hack/release "${GITHUB_REF_NAME#v}" --registry "$REGISTRY" --check
+    - run: hack/release "${RELEASE_VERSION#v}" --registry "$REGISTRY" --check
       env:
         REGISTRY: ${{ vars.REGISTRY }}
   checks:
@@ -24,7 +32,7 @@ jobs:
       matrix:
         check: [e2e, release, upstream, oldest-kubernetes]
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 300
     container:
       image: swift:6.3.1-bookworm
       options: --privileged --cgroupns=host --volume /var/lib/metallb-lab
@@ -61,30 +69,48 @@ jobs:
         name: logs-${{ matrix.check }}
         path: .build/test-results
         include-hidden-files: true
-  parts:
+  amd64:
     needs: preflight
-    strategy:
-      matrix:
-        runner: [ubuntu-24.04, ubuntu-24.04-arm]
-    runs-on: ${{ matrix.runner }}
+    runs-on: ubuntu-24.04
     timeout-minutes: 180
-    container:
+    container: &container
       image: swift:6.3.1-bookworm
       options: --privileged --cgroupns=host --volume /var/lib/metallb-lab
-    steps:
+    steps: &build-parts
     - uses: actions/checkout@v5
     - run: git config --system --add safe.directory '*' # the checkout belongs to another user
     - run: hack/test
       env:
         METALLB_TEST_ALL: '1'
-    - run: hack/release "${GITHUB_REF_NAME#v}" --parts-only
+    - run: hack/release "${RELEASE_VERSION#v}" --parts-only
+    # Put the lab next to the binaries that were just packaged, and test those.
+    - run: hack/build
+      env:
+        METALLB_PRODUCT: metallb-lab
+    - run: hack/test cluster --tier smoke
+      env:
+        METALLB_BINARIES: .build/scripts/release/stripped
     - uses: actions/upload-artifact@v4
       with:
-        name: ${{ matrix.runner }}
+        name: parts-${{ github.job }}
         path: .build/parts
         include-hidden-files: true
+    - if: failure()
+      uses: actions/upload-artifact@v4
+      with:
+        name: logs-${{ github.job }}
+        path: .build/test-results
+        include-hidden-files: true
+  arm64:
+    needs: preflight
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 180
+    container: *container
+    steps: *build-parts
   release:
-    needs: [checks, parts]
+    needs: [checks, amd64, arm64]
+    # If arm64 fails or times out, it uploads no parts, and the release is only for amd64.
+    if: ${{ !cancelled() && github.event_name == 'push' && needs.checks.result == 'success' && needs.amd64.result == 'success' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
@@ -96,9 +122,9 @@ jobs:
     - uses: actions/download-artifact@v4
       with:
         path: .build/parts
-        pattern: ubuntu-*
+        pattern: parts-*
         merge-multiple: true
-    - run: hack/release "${GITHUB_REF_NAME#v}" --registry "$REGISTRY" --keyless --publish
+    - run: hack/release "${RELEASE_VERSION#v}" --registry "$REGISTRY" --keyless --publish
       env:
         REGISTRY: ${{ vars.REGISTRY }}
         REGISTRY_USER: ${{ github.actor }}
