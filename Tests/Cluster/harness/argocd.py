@@ -1,8 +1,11 @@
 """Runs Argo CD's application controller and repository server on the lab's client."""
 
 import contextlib
+import pathlib
+from collections.abc import Iterator
 
-from harness.api import API_ERRORS, new_object, schemaless_crd
+from harness.aliases import JSONObject
+from harness.api import API, API_ERRORS, new_object, schemaless_crd
 from harness.commands import Background, run
 from harness.waiting import wait_until
 
@@ -17,15 +20,15 @@ SERVERS = {
 class Repository:
     """A Git repository, and the Applications that sync it."""
 
-    def __init__(self, api, directory):
+    def __init__(self, api: API, directory: pathlib.Path) -> None:
         self.api = api
         self.directory = directory
         self.run("git init --initial-branch=main")
 
-    def run(self, script):
+    def run(self, script: str) -> str:
         return run(script, cwd=self.directory)
 
-    def push(self):
+    def push(self) -> None:
         """Commits the directory `metallb`."""
         self.run("git add metallb; git -c user.name=Test -c user.email=test@example.org commit -m Change")
         self._refresh()
@@ -33,10 +36,10 @@ class Repository:
     def _refresh(self):
         run("kubectl -n argocd annotate applications --all --overwrite argocd.argoproj.io/refresh=normal")
 
-    def status(self, part="config"):
+    def status(self, part: str = "config") -> JSONObject:
         return self.api.get("Application", f"metallb-{part}", "argocd").get("status", {})
 
-    def wait_for_sync(self, part="config", health="Healthy"):
+    def wait_for_sync(self, part: str = "config", health: str = "Healthy") -> JSONObject:
         """Waits until the last commit has been applied, and returns the status of the Application."""
         expected = [self.run("git rev-parse HEAD").strip(), "Synced", "Succeeded", health]
         fields = ("sync", "revision"), ("sync", "status"), ("operationState", "phase"), ("health", "status")
@@ -51,12 +54,12 @@ class Repository:
 
         return wait_until(final_status, f"metallb-{part} is synced and {health}", 300, interval=0.5)
 
-    def save_diagnostics(self, directory):
+    def save_diagnostics(self, directory: pathlib.Path) -> None:
         self.run(f"cp *.log '{directory}'; kubectl -n argocd get applications -o yaml >'{directory}/applications.yaml'")
 
 
 @contextlib.contextmanager
-def argo_cd(api, directory):
+def argo_cd(api: API, directory: pathlib.Path) -> Iterator[None]:
     labels = {"app.kubernetes.io/part-of": "argocd"}
     settings = [
         # Argo CD's own CRDs are not part of its binary.

@@ -4,12 +4,15 @@ import base64
 import contextlib
 import ipaddress
 import re
+from collections.abc import Iterator
 
 import yaml
 
 from harness import NAMESPACE
+from harness.aliases import JSONObject, StrPath
 from harness.api import API_ERRORS, condition, ingress_addresses, metallb_object, new_object
 from harness.commands import CommandError, run
+from harness.control_plane import ControlPlane
 from harness.installation import operator_manifest
 from harness.network import arp_responders, on
 from harness.speakers import (
@@ -33,7 +36,7 @@ _CHURNED = re.compile(r'churn|"\[?(100\.\d+\.|2001:db8:|198\.18\.(?!1\.|32\.))')
 class Round:
     """The names, addresses and configuration of one round. They are unique for the numbers below 16,000."""
 
-    def __init__(self, number):
+    def __init__(self, number: int) -> None:
         self.number = number
         # Swift stores strings of up to 15 bytes inline, which would hide part of a leak.
         self.name = f"churn-round-{number:05}"
@@ -41,14 +44,14 @@ class Round:
         self.node_address = str(ipaddress.ip_address("198.18.128.1") + number)
         self.prefix = f"100.{64 + number // 256}.{number % 256}"
 
-    def router_configuration(self):
+    def router_configuration(self) -> str:
         return f"""router id {self.peer_address}; protocol device {{}} protocol bfd {{ interface "*" {{ interval 1 s; }}; }}
             protocol bgp {{
                 local {self.peer_address} as 64501; neighbor {node_address(1)} as 64500; passive; error wait time 1, 1;
                 bfd on; ipv4 {{ import all; export none; }};
             }}"""
 
-    def configuration(self):
+    def configuration(self) -> list[JSONObject]:
         name = self.name
         # The calls to this hook fail, which leaves more state in the controller than a successful call.
         hook = {"floatingIPHook": {"url": f"https://{CLIENT_ADDRESS}:1/{name}"}}
@@ -79,7 +82,7 @@ class Round:
 class Churn:
     """Starts the processes of `NODES` on a control plane that has `controllers` and a `lan`."""
 
-    def __init__(self, plane, binary):
+    def __init__(self, plane: ControlPlane, binary: StrPath) -> None:
         self.plane = plane
         self.api = plane.api
         self.binary = binary
@@ -138,17 +141,17 @@ class Churn:
 
         return wait_until(is_done, description, interval=1, tolerating=(CommandError, *API_ERRORS))
 
-    def series(self, process):
+    def series(self, process: str) -> list[str]:
         """Returns the names and labels of the series that a process exports."""
         text = self._wait(lambda: self.network.metrics(NODES[process]), f"{process} serves metrics")
         return [line.rpartition(" ")[0] for line in text.splitlines() if line[0] != "#"]
 
-    def churned_series(self):
+    def churned_series(self) -> list[str]:
         """Returns the series of all processes that refer to an object of any round."""
         return [series for process in NODES for series in self.series(process) if _CHURNED.search(series)]
 
     @contextlib.contextmanager
-    def objects(self, number):
+    def objects(self, number: int) -> Iterator[None]:
         """Creates the objects of a round, and deletes them after the block. Fails unless the components act on both changes."""
         api = self.api
         current = Round(number)

@@ -10,8 +10,11 @@ import pathlib
 import signal
 import subprocess
 import tempfile
+from collections.abc import Iterator
+from typing import Any
 
 from harness import ROOT
+from harness.aliases import Command, StrPath
 from harness.waiting import wait_until
 
 
@@ -31,7 +34,7 @@ def _signal_group(process, number):
         os.killpg(process.pid, number)
 
 
-def attempt(command, input="", timeout=300, **options):
+def attempt(command: Command, input: str = "", timeout: float = 300, **options: Any) -> subprocess.CompletedProcess[str]:
     """Runs a command that may fail, and returns its CompletedProcess."""
     with _start(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, **options) as process:
         try:
@@ -45,7 +48,7 @@ def attempt(command, input="", timeout=300, **options):
     return subprocess.CompletedProcess(command, process.returncode, stdout, stderr)
 
 
-def run(command, **options):
+def run(command: Command, **options: Any) -> str:
     """Runs a command, and returns its standard output. Raises CommandError if it fails."""
     __tracebackhide__ = True
     result = attempt(command, **options)
@@ -57,7 +60,7 @@ def run(command, **options):
 class Background(contextlib.AbstractContextManager):
     """A command that runs until `stop` or the end of a `with` block. Both of its outputs are appended to the file `log`."""
 
-    def __init__(self, command, log=None, **options):
+    def __init__(self, command: Command, log: StrPath | None = None, **options: Any) -> None:
         self.command = command
         with open(log, "ab") if log else tempfile.NamedTemporaryFile(suffix=".log", delete=False) as file:
             self.log = pathlib.Path(file.name)
@@ -70,24 +73,24 @@ class Background(contextlib.AbstractContextManager):
         self.stop()
 
     @property
-    def output(self):
+    def output(self) -> str:
         return self.log.read_bytes()[self._start_offset :].decode(errors="replace")
 
-    def require_running(self):
+    def require_running(self) -> None:
         if self.process.poll() is not None:
             raise CommandError(f"{self.command} exited with status {self.process.returncode}\n{self.output[-4000:]}")
 
-    def read(self):
+    def read(self) -> list[str]:
         """Returns the complete lines since the previous call. Fails after an exit, when silence would prove nothing."""
         self.require_running()
         lines = self.output.split("\n")[self._lines_read : -1]
         self._lines_read += len(lines)
         return lines
 
-    def wait_for_output(self, text, timeout=120):
+    def wait_for_output(self, text: str, timeout: float = 120) -> None:
         wait_until(lambda: text in self.output or self.require_running(), f"{self.command} prints {text!r}", timeout)
 
-    def stop(self, number=signal.SIGTERM):
+    def stop(self, number: int = signal.SIGTERM) -> int:
         """Signals the command and its children, and returns its exit status."""
         if self.process.poll() is None:
             _signal_group(self.process, number)
@@ -100,13 +103,13 @@ class Background(contextlib.AbstractContextManager):
         return self.process.returncode
 
 
-def is_isolated():
+def is_isolated() -> bool:
     """Whether this process has its own namespaces, so that it can neither reach nor change the machine's network."""
     return b"hack/lib/isolate" in pathlib.Path("/proc/1/cmdline").read_bytes()
 
 
 @contextlib.contextmanager
-def network_namespace(path):
+def network_namespace(path: StrPath) -> Iterator[None]:
     """Moves this thread to a network namespace. Sockets, threads and processes stay where they were created."""
 
     def enter(file):

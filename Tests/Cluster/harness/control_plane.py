@@ -8,10 +8,12 @@ import shutil
 import signal
 import socket
 import tempfile
+from collections.abc import Iterable, Sequence
 
 import yaml
 
 from harness import NAMESPACE, ROOT
+from harness.aliases import Argument, Environment, JSONObject
 from harness.api import API, API_ERRORS, new_object, owned_by, schemaless_crd
 from harness.commands import Background, attempt, run
 from harness.network import Network
@@ -43,12 +45,12 @@ _FILES = {
 }
 
 
-def free_ports(count):
+def free_ports(count: int) -> list[int]:
     with contextlib.ExitStack() as listeners:
         return [listeners.enter_context(socket.create_server(("", 0))).getsockname()[1] for _ in range(count)]
 
 
-def gossip_environment(address):
+def gossip_environment(address: str) -> dict[str, Argument]:
     """Returns the variables with which a speaker joins the others whose Pods were created with `create_pod`."""
     variables = {"BIND_ADDR": address, "BIND_PORT": 7946, "LABELS": "app=metallb,component=speaker", "SECRET_KEY_PATH": "gossip"}
     return {f"METALLB_ML_{name}": value for name, value in variables.items()}
@@ -66,7 +68,9 @@ class ControlPlane(contextlib.ExitStack):
     a self-signed `tls.crt` and `tls.key` for `address`, and `audit.log` with the requests of MetalLB's ServiceAccounts.
     """
 
-    def __init__(self, controllers=False, lan=None, arguments=(), gogc=400):
+    def __init__(
+        self, controllers: bool = False, lan: str | None = None, arguments: Sequence[Argument] = (), gogc: int = 400
+    ) -> None:
         super().__init__()
         self.address = lan.split("/")[0] if lan else "127.0.0.1"
         self.directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
@@ -93,13 +97,13 @@ class ControlPlane(contextlib.ExitStack):
             self.close()
             raise
 
-    def write(self, name, text):
+    def write(self, name: str, text: str) -> str:
         path = self.directory / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
         return str(path)
 
-    def write_kubeconfig(self, name, account=None, pod=None, server=None):
+    def write_kubeconfig(self, name: str, account: str | None = None, pod: str | None = None, server: str | None = None) -> str:
         """Returns the path of a kubeconfig for the administrator, or for a ServiceAccount whose token can be bound to a Pod."""
         token = "admin"
         if account:
@@ -111,7 +115,9 @@ class ControlPlane(contextlib.ExitStack):
         lists = {f"{kind}s": [{"name": "test", kind: entry}] for kind, entry in entries.items()}
         return self.write(name, json.dumps({"apiVersion": "v1", "kind": "Config", "current-context": "test"} | lists))
 
-    def start(self, name, arguments, env=None, host=None):
+    def start(
+        self, name: str, arguments: Sequence[Argument], env: Environment | None = None, host: str | None = None
+    ) -> Background:
         """Starts a process that logs to NAME.log, optionally on a host of `network`. It inherits only PATH and TMPDIR."""
         variables = {"PATH": os.environ["PATH"], "TMPDIR": tempfile.gettempdir(), "KUBECONFIG": "kubeconfig"} | (env or {})
         # Unlike nsenter, this command also mounts the host's /sys.
@@ -121,12 +127,12 @@ class ControlPlane(contextlib.ExitStack):
         self.callback(process.stop, signal.SIGKILL)
         return process
 
-    def start_etcd(self):
+    def start_etcd(self) -> None:
         url = f"http://127.0.0.1:{self.etcd_port}"
         urls = f"--listen-client-urls={url} --advertise-client-urls={url} --listen-peer-urls=http://127.0.0.1:{self._peer_port}"
         self.etcd = self.start("etcd", f"etcd --data-dir=etcd --unsafe-no-fsync {urls}".split())
 
-    def start_api_server(self):
+    def start_api_server(self) -> None:
         command = f"""kube-apiserver --etcd-servers=http://127.0.0.1:{self.etcd_port} --secure-port={self.port}
             --bind-address={self.address} --advertise-address={self.address} --service-cluster-ip-range=10.96.0.0/16,fd96::/108
             --tls-cert-file=tls.crt --tls-private-key-file=tls.key --token-auth-file=tokens --authorization-mode=RBAC
@@ -142,10 +148,10 @@ class ControlPlane(contextlib.ExitStack):
 
         wait_until(is_ready, "the API server is ready", interval=0.2, tolerating=(OSError, *API_ERRORS))
 
-    def start_bird(self, configuration):
+    def start_bird(self, configuration: str) -> Background:
         return self.start("bird", ["bird", "-f", "-c", self.write("bird.conf", configuration), "-s", "bird.socket"])
 
-    def birdc(self, command):
+    def birdc(self, command: str) -> str:
         return run(["birdc", "-s", "bird.socket", command], cwd=self.directory)
 
     def _create_crds(self, definitions):
@@ -159,7 +165,7 @@ class ControlPlane(contextlib.ExitStack):
         # Without a limit, the first request for a kind is rejected for a second while its cache is filled.
         return self.api.request("GET", self.api.path(kind, version=version), limit=1)
 
-    def install_crds(self, directory=ROOT / "crds"):
+    def install_crds(self, directory: pathlib.Path = ROOT / "crds") -> None:
         """Creates MetalLB's namespace, and its CRDs without their conversion webhooks."""
         self.api.apply(new_object("v1", "Namespace", NAMESPACE))
         definitions = [yaml.load(file.read_text(), yaml.CSafeLoader) for file in directory.glob("*.yaml")]
@@ -167,16 +173,18 @@ class ControlPlane(contextlib.ExitStack):
             definition["spec"].pop("conversion", None)
         self._create_crds(definitions)
 
-    def define(self, api_version, kind, scope="Namespaced"):
+    def define(self, api_version: str, kind: str, scope: str = "Namespaced") -> None:
         self._create_crds([schemaless_crd(api_version, kind, scope)])
 
-    def create_node(self, name, *addresses):
+    def create_node(self, name: str, *addresses: str) -> None:
         labels = {"kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64"}
         self.api.apply(new_object("v1", "Node", name, labels=labels))
         entries = [{"type": "InternalIP", "address": address} for address in addresses]
         self.api.patch("Node", name, status={"addresses": entries, "conditions": READY})
 
-    def create_pod(self, name, node, address, component="speaker", workload=None):
+    def create_pod(
+        self, name: str, node: str, address: str, component: str = "speaker", workload: JSONObject | None = None
+    ) -> None:
         """Creates a ready Pod in MetalLB's namespace: from the template of a workload, or else a placeholder for a component."""
         spec = workload["spec"]["template"]["spec"] if workload else {"containers": [{"name": component, "image": "none"}]}
         pod = new_object("v1", "Pod", name, NAMESPACE, {"app": "metallb", "component": component}, spec=spec | {"nodeName": node})
@@ -185,7 +193,14 @@ class ControlPlane(contextlib.ExitStack):
         self.api.apply(pod)
         self.api.patch("Pod", name, NAMESPACE, status={"phase": "Running", "podIP": address, "conditions": READY})
 
-    def create_endpoint(self, service, address, node=None, ports=({"name": "", "port": 80},), namespace="default"):
+    def create_endpoint(
+        self,
+        service: str,
+        address: str,
+        node: str | None = None,
+        ports: Iterable[JSONObject] = ({"name": "", "port": 80},),
+        namespace: str = "default",
+    ) -> None:
         """Sets the only endpoint of a Service in the IP family of the address."""
         family = "IPv6" if ":" in address else "IPv4"
         endpoint = {"addresses": [address], "conditions": {"ready": True}} | ({"nodeName": node} if node else {})
@@ -193,7 +208,7 @@ class ControlPlane(contextlib.ExitStack):
         name = f"{service}-{family.lower()}"
         self.api.apply(new_object("discovery.k8s.io/v1", "EndpointSlice", name, namespace, ports=list(ports), **fields))
 
-    def mark_rolled_out(self, kind, name, namespace=NAMESPACE, nodes=1):
+    def mark_rolled_out(self, kind: str, name: str, namespace: str = NAMESPACE, nodes: int = 1) -> JSONObject:
         """Reports all Pods of a Deployment or DaemonSet as updated and ready."""
         fields = {
             "Deployment": "replicas updatedReplicas readyReplicas availableReplicas",
@@ -203,7 +218,7 @@ class ControlPlane(contextlib.ExitStack):
         counts = dict.fromkeys(fields[kind].split(), workload["spec"].get("replicas", nodes))
         return self.api.patch(kind, name, namespace, status=counts | {"observedGeneration": workload["metadata"]["generation"]})
 
-    def save_diagnostics(self, directory):
+    def save_diagnostics(self, directory: pathlib.Path) -> None:
         for log in self.directory.glob("*.log"):
             shutil.copy(log, directory)
         attempt(["metallb", "gather", "--output-file", directory / "gather.tar"], env={"KUBECONFIG": self.kubeconfig}, timeout=60)

@@ -7,9 +7,19 @@ import os
 import pathlib
 import re
 import signal
+from collections.abc import Callable, Collection, Iterator
+from typing import TypeVar
 
+from harness.aliases import StrPath
 from harness.commands import run
+from harness.lab import Lab
 from harness.traffic import repeating
+
+T = TypeVar("T")
+Fault = contextlib.AbstractContextManager[None]
+# A fault that yields the name of its nftables table.
+FilterFault = contextlib.AbstractContextManager[str]
+
 
 EXCLUSION_LABEL = "node.kubernetes.io/exclude-from-external-load-balancers"
 # A free address on the network of `second_network`.
@@ -18,7 +28,7 @@ _table_numbers = itertools.count()
 
 
 @contextlib.contextmanager
-def changed(apply, value, original):
+def changed(apply: Callable[[T], object], value: T, original: T) -> Iterator[None]:
     """Calls `apply` with `value`, and with `original` at the end of the block."""
     apply(value)
     try:
@@ -27,28 +37,28 @@ def changed(apply, value, original):
         apply(original)
 
 
-def send(number, pids):
+def send(number: int, pids: Collection[int]) -> None:
     assert pids, "the fault matches no process"
     for pid in pids:
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, number)
 
 
-def paused(pids):
+def paused(pids: Collection[int]) -> Fault:
     return changed(lambda number: send(number, pids), signal.SIGSTOP, signal.SIGCONT)
 
 
-def without_scheduler(lab):
+def without_scheduler(lab: Lab) -> Fault:
     """Keeps new Pods pending, so that a deleted speaker expects a replacement that does not start."""
     return paused(lab.processes("control", "kube-scheduler"))
 
 
-def without_api_server(lab):
+def without_api_server(lab: Lab) -> Fault:
     return paused(lab.processes("control", "kube-apiserver"))
 
 
 @contextlib.contextmanager
-def filtering(netns, hook, *rules, family="inet", priority=-150):
+def filtering(netns: StrPath, hook: str, *rules: str, family: str = "inet", priority: int | str = -150) -> Iterator[str]:
     """Adds nftables rules to a network namespace, by default ahead of destination NAT. Yields the name of their table."""
     table = f"{family} fault{next(_table_numbers)}"
     chain = f"type filter hook {hook} priority {priority}; {'; '.join(rules)};"
@@ -59,16 +69,16 @@ def filtering(netns, hook, *rules, family="inet", priority=-150):
         run(["nft", "delete", "table", table], netns=netns)
 
 
-def dropping(lab, *matches):
+def dropping(lab: Lab, *matches: str) -> FilterFault:
     """Drops the matching frames in the switch, whose ports are named after the hosts. The links stay up."""
     return filtering(lab.netns("switch"), "forward", *(f"{match} drop" for match in matches), family="bridge")
 
 
-def isolated(lab, node):
+def isolated(lab: Lab, node: str) -> FilterFault:
     return dropping(lab, f"iifname {node}", f"oifname {node}")
 
 
-def isolate_for(lab, node, seconds):
+def isolate_for(lab: Lab, node: str, seconds: int) -> None:
     """Isolates a node, and returns afterward. The kernel ends the outage, so a busy machine cannot prolong it."""
     rules = f"""table bridge outage {{
         set ports {{ type ifname; flags timeout; elements = {{ "{node}" timeout {seconds}s }}; }}
@@ -78,14 +88,14 @@ def isolate_for(lab, node, seconds):
 
 
 @contextlib.contextmanager
-def shut_down(lab, node):
+def shut_down(lab: Lab, node: str) -> Iterator[None]:
     """Stops the kubelet and terminates all containers, as the shutdown of a node does. The network stays up."""
     with paused(lab.processes(node, "kubelet")):
         send(signal.SIGTERM, lab.processes(node, cgroup="/kubepods"))
         yield
 
 
-def hidden_from_kubernetes(lab, node):
+def hidden_from_kubernetes(lab: Lab, node: str) -> Fault:
     """Renews the Lease of a node, so that Kubernetes does not notice its failure."""
 
     def renew_lease():
@@ -95,45 +105,45 @@ def hidden_from_kubernetes(lab, node):
     return repeating(renew_lease, 2)
 
 
-def partitioned(lab, host, other):
+def partitioned(lab: Lab, host: str, other: str) -> FilterFault:
     return dropping(lab, f"iifname {host} oifname {other}", f"iifname {other} oifname {host}")
 
 
-def link_down(lab, port):
+def link_down(lab: Lab, port: str) -> Fault:
     return changed(lambda state: lab.on("switch", f"ip link set {port} {state}"), "down", "up")
 
 
-def ip_entry(lab, host, kind, entry):
+def ip_entry(lab: Lab, host: str, kind: str, entry: str) -> Fault:
     """Adds an entry of a kind that `ip` manages, such as `route` or `rule`."""
     return changed(lambda verb: lab.on(host, f"ip {kind} {verb} {entry}"), "add", "delete")
 
 
-def sysctl(lab, host, name, value):
+def sysctl(lab: Lab, host: str, name: str, value: str | int) -> Fault:
     original = lab.on(host, ["sysctl", "-n", name]).strip()
     return changed(lambda setting: lab.on(host, ["sysctl", f"{name}={setting}"]), value, original)
 
 
-def address_on(lab, host, address):
+def address_on(lab: Lab, host: str, address: str) -> Fault:
     return ip_entry(lab, host, "address", f"{address} dev eth0")
 
 
-def excluded(lab, node):
+def excluded(lab: Lab, node: str) -> Fault:
     return changed(lambda value: lab.api.patch("Node", node, metadata={"labels": {EXCLUSION_LABEL: value}}), "", None)
 
 
-def unschedulable(node):
+def unschedulable(node: str) -> Fault:
     """Keeps new Pods off the node. A speaker that is deleted meanwhile expects no replacement."""
     return changed(lambda taint: run(f"kubectl taint node {node} {taint}"), "fault:NoSchedule", "fault-")
 
 
-def without_pod_routes(lab, node):
+def without_pod_routes(lab: Lab, node: str) -> Fault:
     routes = re.findall(r"(?m)^(\S+/\d+) (via .*)", lab.on(node, "ip route show"))
     blackholes = "\n".join(f"ip route replace blackhole {prefix}" for prefix, _ in routes)
     originals = "\n".join(f"ip route replace {prefix} {next_hop}" for prefix, next_hop in routes)
     return changed(lambda script: lab.on(node, script), blackholes, originals)
 
 
-def router_edited(lab, pattern, replacement):
+def router_edited(lab: Lab, pattern: str, replacement: str) -> Fault:
     """Replaces a regular expression in the BGP settings of the router."""
     root = pathlib.Path(f"/proc/{lab.processes('router', 'bird')[0]}/root")
     start, template, rest = (root / "etc/bird/bird.conf").read_text().partition("template bgp")
@@ -141,12 +151,12 @@ def router_edited(lab, pattern, replacement):
     return changed(lambda file: lab.birdc(f'configure "{file}"'), "/run/bird/edited.conf", "/etc/bird/bird.conf")
 
 
-def router_without_ipv6(lab):
+def router_without_ipv6(lab: Lab) -> Fault:
     """Makes the router negotiate only IPv4 routes."""
     return router_edited(lab, r"(?m)^ *ipv6 .*$", "")
 
 
-def network_unavailable(lab, node):
+def network_unavailable(lab: Lab, node: str) -> Fault:
     def set_condition(status):
         conditions = [{"type": "NetworkUnavailable", "status": status, "reason": "Test"}]
         lab.api.patch("Node", node, strategy="strategic-merge", status={"conditions": conditions})
@@ -155,7 +165,7 @@ def network_unavailable(lab, node):
 
 
 @contextlib.contextmanager
-def second_network(lab, first_host="client"):
+def second_network(lab: Lab, first_host: str = "client") -> Iterator[None]:
     """Connects eth1 of one host and the nodes to a network that gossip does not use. The switch ports are named HOST-eth1."""
     with contextlib.ExitStack() as cleanup:
         lab.on("switch", "ip link add name second up type bridge")

@@ -6,6 +6,7 @@ import signal
 import tempfile
 
 from harness import ROOT
+from harness.aliases import Argument, StrPath
 from harness.commands import Background, run
 
 # The directory that hack/lib/frr-root creates.
@@ -30,7 +31,7 @@ sleep infinity
 class FRR(contextlib.ExitStack):
     """The FRR that is installed under `root`, in its own network namespace. Its /run/frr is `directory`."""
 
-    def __init__(self, root="/"):
+    def __init__(self, root: StrPath = "/") -> None:
         super().__init__()
         self.root = root
 
@@ -47,15 +48,15 @@ class FRR(contextlib.ExitStack):
     def _command(self, *arguments):
         return ["unshare", "--mount", "bash", "-ec", _ENTER, "bash", self.root, self.directory, *arguments]
 
-    def vtysh(self, *arguments):
+    def vtysh(self, *arguments: Argument) -> str:
         return run(self._command("vtysh", *arguments))
 
-    def load(self, text):
+    def load(self, text: str) -> None:
         """Adds lines to the configuration, as FRR does when it starts."""
         (self.directory / "lines.conf").write_text(text)
         self.vtysh("-f", "/run/frr/lines.conf")
 
-    def reload(self, text, mode="--reload"):
+    def reload(self, text: str, mode: str = "--reload") -> str:
         """Passes a configuration to FRR's reload tool, and returns the tool's output."""
         (self.directory / "wanted.conf").write_text(text)
         return run(self._command("/usr/bin/python3", "-E", "/usr/lib/frr/frr-reload.py", mode, "/run/frr/wanted.conf"))

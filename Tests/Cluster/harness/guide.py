@@ -3,8 +3,10 @@
 import contextlib
 import os
 import re
+from collections.abc import Callable
 
 from harness import ROOT
+from harness.aliases import StrPath
 from harness.waiting import wait_until
 
 _HEADING_OR_BLOCK = re.compile(
@@ -26,7 +28,7 @@ _MASKS = {
 }
 
 
-def sections(page, language="sh"):
+def sections(page: StrPath, language: str = "sh") -> dict[str, list[str]]:
     """Returns the fenced blocks of a page, in order, by the nearest heading of any level. Headings without blocks are omitted."""
     found = {}
     heading = ""
@@ -38,7 +40,7 @@ def sections(page, language="sh"):
     return found
 
 
-def commands(page, heading):
+def commands(page: StrPath, heading: str) -> str:
     """Returns all `sh` blocks under a heading as one script."""
     return "".join(sections(page)[heading])
 
@@ -49,13 +51,13 @@ def _masked(output):
     return output.strip()
 
 
-def readme_shows(heading, output):
+def readme_shows(heading: str, output: str) -> bool:
     """Whether the `text` block under a heading of the README is this output, apart from names, addresses and measurements."""
     [shown] = sections("README.md", "text")[heading]
     return _masked(output) == _masked(shown)
 
 
-def assert_readme_shows(heading, output):
+def assert_readme_shows(heading: str, output: str) -> None:
     """With METALLB_UPDATE_GOLDEN=1, replaces a block that differs."""
     [shown] = sections("README.md", "text")[heading]
     if os.environ.get("METALLB_UPDATE_GOLDEN") == "1" and not readme_shows(heading, output):
@@ -64,7 +66,7 @@ def assert_readme_shows(heading, output):
     assert readme_shows(heading, output), f"the README differs from this output; METALLB_UPDATE_GOLDEN=1 updates it:\n{output}"
 
 
-def wait_for_readme_output(heading, produce):
+def wait_for_readme_output(heading: str, produce: Callable[[], str]) -> str:
     """Like `assert_readme_shows`, but calls `produce` for up to a minute until its output matches. Returns that output."""
     outputs = []
     with contextlib.suppress(AssertionError):
@@ -73,7 +75,7 @@ def wait_for_readme_output(heading, produce):
     return outputs[-1]
 
 
-def with_example_address(output, address):
+def with_example_address(output: str, address: str) -> str:
     """Replaces an address with the README's, and keeps the columns aligned."""
     example = "192.0.2.240"
     return output.replace(f"{address}  ", example.ljust(len(address) + 2)).replace(address, example)

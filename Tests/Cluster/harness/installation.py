@@ -3,15 +3,18 @@
 import dataclasses
 import re
 import signal
+from collections.abc import Iterable
+from typing import Any
 
 import yaml
 
 from harness import NAMESPACE, ROOT, UPSTREAM
+from harness.aliases import JSONObject
 from harness.api import API_ERRORS, condition, metallb_object
 from harness.cli import CLI
 from harness.commands import run
 from harness.faults import EXCLUSION_LABEL, send
-from harness.lab import ROUTED
+from harness.lab import ROUTED, Lab
 from harness.traffic import wait_until_serving
 from harness.waiting import wait_until
 
@@ -29,7 +32,7 @@ CONFIGURATION_KINDS = [
 ]
 
 
-def operator_manifest(implementation="ours"):
+def operator_manifest(implementation: str = "ours") -> str:
     """Returns the shipped manifest. For `upstream`, the operator deploys upstream's controller and speakers."""
     manifest = (ROOT / "bundle/metallb-operator.yaml").read_text()
     if implementation == "upstream":
@@ -42,13 +45,13 @@ def operator_manifest(implementation="ours"):
     return manifest
 
 
-def advertised_pool(name, address):
+def advertised_pool(name: str, address: str) -> tuple[JSONObject, JSONObject]:
     """Returns a pool with one IPv4 address, and its L2Advertisement."""
     pool = metallb_object("IPAddressPool", name, addresses=[f"{address}/32"], autoAssign=False)
     return pool, metallb_object("L2Advertisement", name, ipAddressPools=[name])
 
 
-def outdated_pool_crd():
+def outdated_pool_crd() -> JSONObject:
     """Returns a CRD for IPAddressPools that, like upstream's before 0.15, has no extensions and no fields in its status."""
     definition = yaml.safe_load((ROOT / "crds/ipaddresspools.yaml").read_text())
     fields = definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]
@@ -57,7 +60,7 @@ def outdated_pool_crd():
     return definition
 
 
-def reset(lab, keeps_operator):
+def reset(lab: Lab, keeps_operator: bool) -> None:
     """Removes what the previous test left in the cluster, the router and the client."""
     lab.stop_sharing()
     api = lab.api
@@ -104,11 +107,11 @@ class Services:
     owner: str
 
     @property
-    def address(self):
+    def address(self) -> str:
         return self.layer2[0]
 
     @property
-    def addresses(self):
+    def addresses(self) -> list[str]:
         return self.layer2 + self.routed
 
 
@@ -121,7 +124,9 @@ class Installation:
     speaker_labels = "component=speaker"
     speaker_workload = "daemonset/speaker"
 
-    def __init__(self, lab, implementation="ours", extensions=None, manifest=None):
+    def __init__(
+        self, lab: Lab, implementation: str = "ours", extensions: JSONObject | None = None, manifest: str | None = None
+    ) -> None:
         self.attach(lab, implementation)
         manifest = manifest or operator_manifest(implementation)
         reset(lab, keeps_operator=lab.installed_manifest == manifest)
@@ -131,20 +136,20 @@ class Installation:
         self.api.apply(resource | ({"spec": {"extensions": extensions}} if extensions else {}))
         self.wait_until_available()
 
-    def attach(self, lab, implementation):
+    def attach(self, lab: Lab, implementation: str) -> None:
         """Initializes the object without installing anything."""
         self.lab = lab
         self.api = lab.api
         self.cli = CLI()
         self.implementation = implementation
 
-    def apply_manifest(self, manifest):
+    def apply_manifest(self, manifest: str) -> None:
         """Installs or replaces the operator, and waits for it and its webhooks."""
         run("kubectl apply --server-side --force-conflicts -f -", input=manifest)
         self.lab.installed_manifest = manifest
         run(f"kubectl -n {NAMESPACE} rollout status deployment --timeout=3m")
 
-    def start_upgrade(self, manifest):
+    def start_upgrade(self, manifest: str) -> str:
         """Replaces the operator, waits until it has set the images of both workloads, and returns the speaker's image."""
         self.apply_manifest(manifest)
         for kind, name in ("Deployment", "controller"), ("DaemonSet", "speaker"):
@@ -156,14 +161,14 @@ class Installation:
             wait_until(has_image, f"the {name} has the image {image}", 240)
         return image
 
-    def upgrade(self, manifest):
+    def upgrade(self, manifest: str) -> None:
         self.start_upgrade(manifest)
         self.wait_until_available()
 
-    def wait_for_pods(self):
+    def wait_for_pods(self) -> None:
         run(f"kubectl -n {NAMESPACE} rollout status deployment,daemonset --timeout=4m")
 
-    def wait_until_available(self):
+    def wait_until_available(self) -> None:
         """Waits until the operator has applied the current MetalLB resource, and the workloads have rolled out."""
 
         def is_available():
@@ -174,17 +179,17 @@ class Installation:
         wait_until(is_available, "MetalLB is available", 180)
         run(f"kubectl -n {NAMESPACE} rollout status daemonset/speaker deployment/controller --timeout=3m")
 
-    def set_extensions(self, **fields):
+    def set_extensions(self, **fields: Any) -> None:
         self.api.patch("MetalLB", "metallb", spec={"extensions": fields})
         self.wait_until_available()
 
-    def create_layer2_pool(self):
+    def create_layer2_pool(self) -> None:
         self.api.apply(
             metallb_object("IPAddressPool", "layer2", addresses=list(self.lab.ranges.values())),
             metallb_object("L2Advertisement", "layer2", ipAddressPools=["layer2"]),
         )
 
-    def create_bgp_pool(self, **peer):
+    def create_bgp_pool(self, **peer: Any) -> None:
         """Creates the pool `bgp` and the peer `router`. `peer` overrides fields of the BGPPeer."""
         spec = {"myASN": 64513, "peerASN": 64512, "holdTime": "9s", "peerAddress": self.lab.host_address("router")}
         prefixes = [ROUTED[4]]
@@ -199,7 +204,9 @@ class Installation:
             metallb_object("BGPPeer", "router", **{name: value for name, value in (spec | peer).items() if value is not None}),
         )
 
-    def deploy(self, name="web", replicas=None, volumes=(), **container):
+    def deploy(
+        self, name: str = "web", replicas: int | None = None, volumes: Iterable[JSONObject] = (), **container: Any
+    ) -> None:
         """Runs the lab's HTTP server, with at most one Pod on each node and by default on all. Waits until the Pods are ready."""
         selector = {"matchLabels": {"app": name}}
         anti_affinity = [{"labelSelector": selector, "topologyKey": "kubernetes.io/hostname"}]
@@ -225,7 +232,7 @@ class Installation:
         self.api.apply({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec})
         run(f"kubectl rollout status deployment/{name} --timeout=3m")
 
-    def create_service(self, name, pool=None, policy="Cluster", app="web", **spec):
+    def create_service(self, name: str, pool: str | None = None, policy: str = "Cluster", app: str = "web", **spec: Any) -> None:
         """Creates a load balancer for the Deployment `app`. `spec` overrides fields of the Service."""
         defaults = {
             "type": "LoadBalancer",
@@ -237,12 +244,12 @@ class Installation:
         metadata = {"name": name, "annotations": {"metallb.io/address-pool": pool} if pool else {}}
         self.api.apply({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": defaults | spec})
 
-    def expose(self, name, *arguments, **options):
+    def expose(self, name: str, *arguments: str | None, **options: Any) -> list[str]:
         """Like `create_service`, but waits for the addresses and returns them."""
         self.create_service(name, *arguments, **options)
         return self.api.wait_for_addresses(name)
 
-    def serve(self, layer2_policy="Cluster", bgp_policy="Local", **peer):
+    def serve(self, layer2_policy: str = "Cluster", bgp_policy: str = "Local", **peer: Any) -> Services:
         """Creates both pools with one Service each and a Pod on each node, and returns once the client reaches all addresses."""
         self.create_layer2_pool()
         self.create_bgp_pool(**peer)
@@ -253,7 +260,7 @@ class Installation:
         wait_until_serving(layer2 + routed)
         return Services(layer2, routed, self.lab.wait_for_default_owner(layer2[0]))
 
-    def serve_samples(self):
+    def serve_samples(self) -> str:
         """Applies the sample pool `default` and the sample Service `web`, and returns its address once the client reaches it."""
         run(
             "kubectl apply -f -",
@@ -265,7 +272,7 @@ class Installation:
         wait_until_serving([address])
         return address
 
-    def announcing_node(self, service="web"):
+    def announcing_node(self, service: str = "web") -> str:
         """Waits until exactly one node reports that it announces a layer 2 Service, and returns that node."""
 
         def only_node():
@@ -274,28 +281,28 @@ class Installation:
 
         return wait_until(only_node, f"one node announces {service}")
 
-    def speakers(self, node=None):
+    def speakers(self, node: str | None = None) -> list[JSONObject]:
         return self.api.list("Pod", NAMESPACE, self.speaker_labels, node and f"spec.nodeName={node}")
 
     def _ready_containers(self, node):
         statuses = [status for pod in self.speakers(node) for status in pod["status"].get("containerStatuses", [])]
         return {status["containerID"] for status in statuses if status["ready"]}
 
-    def delete_speakers(self, node=None):
+    def delete_speakers(self, node: str | None = None) -> None:
         """Deletes the speaker Pod of one node or of all nodes, and waits until it is gone."""
         run(["kubectl", "-n", NAMESPACE, "delete", "pods", *(pod["metadata"]["name"] for pod in self.speakers(node))])
 
-    def replace_speakers(self, node=None):
+    def replace_speakers(self, node: str | None = None) -> None:
         """Like `delete_speakers`, but also waits until the new speakers are ready."""
         self.delete_speakers(node)
         count = 1 if node else len(self.lab.nodes)
         wait_until(lambda: len(self._ready_containers(node)) == count, "the new speakers are ready")
 
-    def roll_speakers(self):
+    def roll_speakers(self) -> None:
         run(f"kubectl -n {NAMESPACE} rollout restart {self.speaker_workload}")
         run(f"kubectl -n {NAMESPACE} rollout status {self.speaker_workload} --timeout=3m")
 
-    def crash_speaker(self, node):
+    def crash_speaker(self, node: str) -> None:
         """Kills a speaker, and waits until the kubelet has restarted it."""
         old = wait_until(lambda: self._ready_containers(node), f"the speaker on {node} is ready")
         # A router discards the routes of a speaker that restarts again before its End-of-RIB (RFC 4724, section 4.2).
@@ -303,7 +310,7 @@ class Installation:
         send(signal.SIGKILL, self.lab.processes(node, "speaker"))
         wait_until(lambda: self._ready_containers(node) - old, f"the speaker on {node} is back")
 
-    def node_warnings(self):
+    def node_warnings(self) -> set[tuple[str, str, str]]:
         """Returns the Warning events about nodes. A repeated event is a new element, so subtract an earlier result."""
         warnings = set()
         for event in self.api.list("Event", "", fields="type=Warning"):

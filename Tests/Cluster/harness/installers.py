@@ -4,10 +4,14 @@ import functools
 import json
 import re
 import time
+from collections.abc import Iterable
+from typing import Any
 
 from harness import NAMESPACE, ROOT
-from harness.api import API_ERRORS, new_object
+from harness.aliases import Argument, JSONObject, Labels
+from harness.api import API, API_ERRORS, new_object
 from harness.commands import Background, run
+from harness.control_plane import ControlPlane
 from harness.waiting import wait_until
 
 CHART = ROOT / "bundle/chart"
@@ -18,7 +22,7 @@ CLUSTER_KINDS = ["ValidatingWebhookConfiguration", "ClusterRole", "ClusterRoleBi
 NAMESPACED_KINDS = ["Deployment", "DaemonSet", "Role", "RoleBinding", "Secret", "NetworkPolicy", "Service"]
 
 
-def values_file(values):
+def values_file(values: JSONObject) -> str:
     """Returns the text of a values file. A key of `values` can be a path, such as `speaker.logLevel`."""
     tree = {}
     for path, value in values.items():
@@ -27,41 +31,49 @@ def values_file(values):
     return json.dumps(tree)
 
 
-def node_affinity(*terms):
+def node_affinity(*terms: JSONObject) -> JSONObject:
     return {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": list(terms)}}}
 
 
-def pod_spec(workload):
+def pod_spec(workload: JSONObject) -> JSONObject:
     return workload["spec"]["template"]["spec"]
 
 
-def environment(workload):
+def environment(workload: JSONObject) -> dict[str, str | None]:
     return {entry["name"]: entry.get("value") for entry in pod_spec(workload)["containers"][0]["env"]}
 
 
-def workload(kind, name, labels, namespace=None, annotations=None, account="default", **container):
+def workload(
+    kind: str,
+    name: str,
+    labels: Labels,
+    namespace: str | None = None,
+    annotations: dict[str, str] | None = None,
+    account: str = "default",
+    **container: Any,
+) -> JSONObject:
     pod = {"serviceAccountName": account, "containers": [{"name": "main", "image": "example:1"} | container]}
     spec = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}
     return new_object("apps/v1", kind, name, namespace, labels, annotations, spec=spec)
 
 
-def limit_range(minimum):
+def limit_range(minimum: dict[str, str]) -> JSONObject:
     return new_object("v1", "LimitRange", "minimum", NAMESPACE, spec={"limits": [{"type": "Container", "min": minimum}]})
 
 
-def objects(api, kinds, namespace=NAMESPACE):
+def objects(api: API, kinds: Iterable[str], namespace: str = NAMESPACE) -> dict[str, JSONObject]:
     """Returns the objects of several kinds by KIND/NAME."""
     return {f"{kind}/{item['metadata']['name']}": item for kind in kinds for item in api.list(kind, namespace)}
 
 
-def report_condition(api, name):
+def report_condition(api: API, name: str) -> None:
     """Sets a condition of a new MetalLB resource, in place of the operator."""
     condition = {"type": name, "status": "True", "reason": name, "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z"}
     generation = {"observedGeneration": 1}
     api.patch("MetalLB", "metallb", status=generation | {"conditions": [condition | generation]})
 
 
-def run_jobs(api, namespace=NAMESPACE):
+def run_jobs(api: API, namespace: str = NAMESPACE) -> list[JSONObject]:
     """Runs the command of each unfinished Job in place of its Pod, and returns those Jobs."""
     jobs = api.list("Job", namespace, fields="status.successful=0")
     for job in jobs:
@@ -75,17 +87,17 @@ def run_jobs(api, namespace=NAMESPACE):
     return jobs
 
 
-def k3s_annotations(*arguments):
+def k3s_annotations(*arguments: str) -> dict[str, str]:
     """Returns the annotations of the Node of a K3s server."""
     return {"k3s.io/node-args": json.dumps(["server", *arguments])}
 
 
-def is_unused(key):
+def is_unused(key: str) -> bool:
     """Returns whether an installation with default settings can do without the manifest's object KIND/NAME."""
     return bool(re.search("^NetworkPolicy/|frr-k8s|metrics-reader|metallb-tools|node-failure|prometheus-k8s", key))
 
 
-def remove_unused_parts(api):
+def remove_unused_parts(api: API) -> None:
     """Deletes the objects and the RBAC rules that an installation with default settings does not need."""
     unused_rule = re.compile(
         r"frrconfigurations|frrnodestates|frr-k8s|egressips|infrastructures|podmonitors|\['metallb-node-failure'\]"
@@ -98,7 +110,7 @@ def remove_unused_parts(api):
             api.patch(kind, name, NAMESPACE, rules=[rule for rule in item["rules"] if not unused_rule.search(str(rule))])
 
 
-def remove_everything(api):
+def remove_everything(api: API) -> None:
     """Deletes all nodes, CRDs and installations, which takes much less time than starting another control plane."""
 
     def is_removed():
@@ -124,14 +136,14 @@ def remove_everything(api):
 class Helm:
     """Manages the release `metallb`. `jobs` lists the hook Jobs that have run."""
 
-    def __init__(self, control_plane, namespace=NAMESPACE, major=4):
+    def __init__(self, control_plane: ControlPlane, namespace: str = NAMESPACE, major: int = 4) -> None:
         self.control_plane = control_plane
         self.namespace = namespace
         self.binary = {3: "helm3", 4: "helm"}[major]
         self.jobs = []
         assert run([self.binary, "version", "--short"]).startswith(f"v{major}.")
 
-    def run(self, verb, *arguments, values=None):
+    def run(self, verb: str, *arguments: Argument, values: JSONObject | None = None) -> str:
         """Runs a command and its hooks, and returns its output."""
         options = ["--values", self.control_plane.write("values.json", values_file(values))] if values else []
         with Background([self.binary, verb, "metallb", *arguments, "--namespace", self.namespace, *options]) as helm:
@@ -144,13 +156,13 @@ class Helm:
         assert helm.process.returncode == 0, helm.output
         return helm.output
 
-    def install(self, *flags, values=None):
+    def install(self, *flags: Argument, values: JSONObject | None = None) -> str:
         return self.run("install", CHART, *flags, values=values)
 
-    def upgrade(self, *flags, values=None):
+    def upgrade(self, *flags: Argument, values: JSONObject | None = None) -> str:
         return self.run("upgrade", CHART, *flags, values=values)
 
-    def uninstall(self):
+    def uninstall(self) -> None:
         self.run("uninstall")
 
 
@@ -159,14 +171,14 @@ class Manifest:
 
     jobs = ()
 
-    def __init__(self, text, is_server_side=True):
+    def __init__(self, text: str, is_server_side: bool = True) -> None:
         self.text = text
         self.flags = ["--server-side"] if is_server_side else []
 
-    def install(self):
+    def install(self) -> None:
         run(["kubectl", "apply", *self.flags, "-f", "-"], input=self.text)
 
     upgrade = install
 
-    def uninstall(self):
+    def uninstall(self) -> None:
         run("kubectl delete -f -", input=self.text)

@@ -11,12 +11,18 @@ import re
 import shlex
 import shutil
 import unittest.mock
+from collections.abc import Callable, Collection, Iterator
+from typing import Any, Self, TypeVar
 
 from harness import NAMESPACE, PREVIOUS_BINARY, ROOT, UPSTREAM
+from harness.aliases import Argument, Command, JSONObject
 from harness.api import API
 from harness.commands import Background, attempt, is_isolated, network_namespace, run
 from harness.traffic import fetch, ip_version
 from harness.waiting import seconds_until, wait_until
+
+T = TypeVar("T")
+
 
 # The prefixes that the client reaches through the router, by IP version.
 ROUTED = {4: "198.51.100.0/24", 6: "2001:db8:200::/120"}
@@ -33,7 +39,7 @@ class LabOptions:
     label: str = ""
 
 
-def node_of(mac_address):
+def node_of(mac_address: str) -> str:
     """The last byte of a node's MAC address is its number."""
     return f"node-{int(mac_address[-2:], 16)}"
 
@@ -41,7 +47,7 @@ def node_of(mac_address):
 class Lab(contextlib.AbstractContextManager):
     """A dual-stack cluster with a BIRD router. Its hosts are `client`, `router`, `switch`, `control`, `node-1` and so on."""
 
-    def __init__(self, options=LabOptions()):
+    def __init__(self, options: LabOptions = LabOptions()) -> None:
         assert is_isolated(), "a lab for tests must run as root, under hack/lib/isolate"
         self.options = options
         self.nodes = [f"node-{number + 1}" for number in range(options.nodes)]
@@ -77,7 +83,7 @@ class Lab(contextlib.AbstractContextManager):
     def __exit__(self, *_):
         self.stop()
 
-    def stop(self):
+    def stop(self) -> None:
         try:
             self.stop_sharing()
         finally:
@@ -86,12 +92,12 @@ class Lab(contextlib.AbstractContextManager):
             self._process.process.wait(120)
 
     @contextlib.contextmanager
-    def as_client(self):
+    def as_client(self) -> Iterator[Self]:
         """Enters the client's network namespace, and exports the variables of `hack/lab env`."""
         with unittest.mock.patch.dict(os.environ, self.environment), network_namespace(self.netns("client")):
             yield self
 
-    def share(self, setup):
+    def share(self, setup: Callable[[Self, contextlib.ExitStack], T]) -> T:
         """Returns the result of `setup(lab, cleanup)`, which consecutive tests share. Each test must undo its own changes.
 
         `cleanup` is an ExitStack, which is closed before the next installation.
@@ -102,31 +108,31 @@ class Lab(contextlib.AbstractContextManager):
             self._shared_cleanup.push(cleanup)
         return self._shared[setup]
 
-    def stop_sharing(self):
+    def stop_sharing(self) -> None:
         self._shared = {}
         self._shared_cleanup.close()
 
-    def netns(self, host):
+    def netns(self, host: str) -> str:
         return f"/run/netns/{self.environment['LAB_CLIENT_NETNS'].removesuffix('client')}{host}"
 
-    def on(self, host, command, **options):
+    def on(self, host: str, command: Command, **options: Any) -> str:
         return run(command, netns=self.netns(host), **options)
 
-    def birdc(self, command):
+    def birdc(self, command: str) -> str:
         return run(f'eval "$(hack/lab env {self.name})"; on_router birdc {shlex.quote(command)}')
 
-    def address(self, index=0, version=4):
+    def address(self, index: int = 0, version: int = 4) -> str:
         """Returns an address of the range for layer 2 Services."""
         return str(ipaddress.ip_address(self.ranges[version].split("-")[0]) + index)
 
-    def host_address(self, host, version=4):
+    def host_address(self, host: str, version: int = 4) -> str:
         number = {"client": 2, "router": 3, "control": 4}.get(host) or 11 + self.nodes.index(host)
         return re.sub(r"\w+$", str(number), self.address(version=version))
 
-    def other_node(self, node):
+    def other_node(self, node: str) -> str:
         return self.nodes[self.nodes.index(node) - 1]
 
-    def processes(self, host, name=None, cgroup=""):
+    def processes(self, host: str, name: str | None = None, cgroup: str = "") -> list[int]:
         """Returns the IDs of a host's processes, including containers, optionally by command name or by a part of the cgroup."""
         inode = os.stat(self.netns(host)).st_ino
         found = []
@@ -138,28 +144,28 @@ class Lab(contextlib.AbstractContextManager):
                     found.append(int(directory.name))
         return found
 
-    def node_processes(self, name):
+    def node_processes(self, name: str) -> list[int]:
         return [pid for node in self.nodes for pid in self.processes(node, name)]
 
-    def pod_processes(self, pod, container=0):
+    def pod_processes(self, pod: JSONObject, container: int = 0) -> list[int]:
         """Returns the IDs of the processes in one of a Pod's containers."""
         identifier = pod["status"]["containerStatuses"][container]["containerID"].split("/")[-1]
         return self.processes(pod["spec"]["nodeName"], cgroup=identifier)
 
-    def cached_owner(self, address):
+    def cached_owner(self, address: str) -> str | None:
         """Returns the node in the client's neighbor entry for a layer 2 address, or None."""
         entries = json.loads(run(["ip", "-json", "neighbour", "show", address]))
         return next((node_of(entry["lladdr"]) for entry in entries if "lladdr" in entry), None)
 
-    def seconds_until_move(self, address, node):
+    def seconds_until_move(self, address: str, node: str) -> float:
         """Returns how long it takes until another node's announcement changes the client's neighbor entry."""
         return seconds_until(lambda: self.cached_owner(address) not in (node, None), f"{address} has left {node}")
 
-    def owner(self, address):
+    def owner(self, address: str) -> str:
         """Waits until a new client reaches a layer 2 address, and returns the node that it uses."""
         return wait_until(lambda: fetch(address, as_new_client=True) and self.cached_owner(address), f"{address} has an owner")
 
-    def responders(self, address, interface="eth0"):
+    def responders(self, address: str, interface: str = "eth0") -> set[str]:
         """Returns the nodes to which the replies to an ARP request point. Takes one second."""
         # With a count, arping would exit after the first reply.
         result = attempt(["arping", "-b", "-w", "1", "-I", interface, address])
@@ -167,36 +173,36 @@ class Lab(contextlib.AbstractContextManager):
         # The client, the router and the control plane have a zero in the fifth byte.
         return {node_of(mac) for mac in re.findall(r"\[([0-9A-F:]{17})]", result.stdout) if mac[12:14] != "00"}
 
-    def default_owner(self, address):
+    def default_owner(self, address: str) -> str:
         return min(self.nodes, key=lambda name: hashlib.sha256(f"{name}#{address}".encode()).digest())
 
-    def wait_for_default_owner(self, address):
+    def wait_for_default_owner(self, address: str) -> str:
         """Waits until only the first node in upstream's order announces a Service's first address, and returns that node."""
         node = self.default_owner(address)
         wait_until(lambda: self.responders(address) == {node} and self.owner(address) == node, f"{node} announces {address}")
         return node
 
-    def forget_connections(self):
+    def forget_connections(self) -> None:
         """Deletes the nodes' conntrack entries for Services, which outlive the test that has created them."""
         for node in self.nodes:
             self.on(node, "conntrack --delete --proto tcp --dport 80 || true")
 
-    def next_hops(self, address):
+    def next_hops(self, address: str) -> int:
         """Returns the number of nodes through which the router reaches an address."""
         return self.on("router", ["ip", f"-{ip_version(address)}", "route", "show", address]).count("via ")
 
-    def wait_for_routes(self, addresses, count=None):
+    def wait_for_routes(self, addresses: Collection[str], count: int | None = None) -> None:
         count = len(self.nodes) if count is None else count
         wait_until(lambda: all(self.next_hops(address) == count for address in addresses), f"{addresses} have {count} next hops")
 
     @contextlib.contextmanager
-    def capturing(self, host, *arguments):
+    def capturing(self, host: str, *arguments: Argument) -> Iterator[Callable[[], list[str]]]:
         """Runs tcpdump, and yields a function that returns the packets since its previous call."""
         with Background(["tcpdump", "-nlp", "--immediate-mode", "-s", "256", *arguments], netns=self.netns(host)) as capture:
             capture.wait_for_output("snapshot length 256 bytes\n")
             yield lambda: [line for line in capture.read() if line[:1].isdigit()]
 
-    def save_diagnostics(self, directory):
+    def save_diagnostics(self, directory: pathlib.Path) -> None:
         script = f"""kubectl get nodes,pods,services -A -o wide; kubectl get events -A
             kubectl -n {NAMESPACE} get metallb -o yaml || true; metallb gather --output-file {directory}/gather.tar"""
         for base in pathlib.Path("/var/lib/metallb-lab", self.name), pathlib.Path("/run/metallb-lab", self.name):

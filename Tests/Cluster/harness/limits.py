@@ -8,6 +8,8 @@ import shutil
 import tempfile
 
 from harness import ROOT
+from harness.aliases import StrPath
+from harness.commands import Background
 from harness.waiting import wait_until
 
 _CGROUPS = pathlib.Path("/sys/fs/cgroup")
@@ -29,7 +31,7 @@ class SmallNode(contextlib.ExitStack):
     - `wrapper` runs a command in the cgroups, with the capabilities and the limit on locked memory of a speaker's container.
     """
 
-    def __init__(self, path, mebibytes, disk_megabytes_per_second=20, locked_bytes=8 << 20):
+    def __init__(self, path: StrPath, mebibytes: int, disk_megabytes_per_second: int = 20, locked_bytes: int = 8 << 20) -> None:
         super().__init__()
         directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(dir=ROOT / ".build", prefix="small-node-")))
         is_upstream = os.path.isdir(path)
@@ -60,7 +62,7 @@ class SmallNode(contextlib.ExitStack):
             (group / name).write_text(str(value))
         return group
 
-    def evict_page_cache(self):
+    def evict_page_cache(self) -> None:
         try:
             (self._groups[0] / ("memory.reclaim" if _IS_V2 else "memory.force_empty")).write_text("1G")
         except OSError as error:
@@ -69,7 +71,7 @@ class SmallNode(contextlib.ExitStack):
                 raise
 
 
-def disk_waits(process):
+def disk_waits(process: Background) -> dict[str, int]:
     """Returns the number of major page faults of each thread, by name."""
     rows = [
         file.read_text().partition("(")[2].rpartition(")") for file in pathlib.Path(f"/proc/{process.pid}/task").glob("*/stat")
@@ -77,7 +79,7 @@ def disk_waits(process):
     return {name: int(fields.split()[9]) for name, _, fields in rows}
 
 
-def many_cores(count):
+def many_cores(count: int) -> list[str]:
     """Returns a wrapper for a process in its own mount namespace, to which sysfs and sched_getaffinity(2) report `count` cores."""
     script = f'echo 0-{count - 1} >cores; for name in online possible; do mount --bind cores /sys/devices/system/cpu/$name; done; exec "$@"'
     injection = f"--inject=sched_getaffinity:retval={count // 8}:poke_exit=@arg3={'ff' * (count // 8)}"

@@ -5,6 +5,7 @@ import contextlib
 import socket
 import struct
 import time
+from collections.abc import Collection
 
 from harness.commands import is_isolated, network_namespace, run
 
@@ -12,20 +13,20 @@ ETHERTYPE_ARP = 0x0806
 SO_RCVBUFFORCE = 33
 
 
-def bring_up(interface, *addresses):
+def bring_up(interface: str, *addresses: str) -> str:
     """Returns the commands that bring an interface up with addresses in CIDR notation."""
     commands = [f"ip address add {address} dev {interface} {'nodad' if ':' in address else ''}" for address in addresses]
     return "; ".join([f"ip link set {interface} up", *commands])
 
 
-def on(host, command):
+def on(host: str, command: str) -> str:
     return run(["ip", "netns", "exec", host, "bash", "-euo", "pipefail", "-c", command])
 
 
 class Network(contextlib.ExitStack):
     """Moves this thread to a new network namespace. Closing it removes all switches and hosts, and kills the hosts' processes."""
 
-    def __init__(self):
+    def __init__(self) -> None:
         super().__init__()
         assert is_isolated(), "run this as root, under hack/lib/isolate"
         self.add_host("switches")
@@ -33,25 +34,25 @@ class Network(contextlib.ExitStack):
         # Without a name, the namespace disappears with its last process.
         run("ip netns delete switches; sysctl -qew net.bridge.bridge-nf-call-ip{,6}tables=0")
 
-    def add_switch(self, name, *addresses, mac="02:00:00:00:01:00"):
+    def add_switch(self, name: str, *addresses: str, mac: str = "02:00:00:00:01:00") -> None:
         """Creates a bridge, on which this process has the addresses."""
         run(f"ip link add name {name} address {mac} type bridge; {bring_up(name, *addresses)}")
 
-    def add_host(self, name):
+    def add_host(self, name: str) -> None:
         run(f"ip netns add {name}; ip -n {name} link set lo up")
         self.callback(self.remove_host, name)
 
-    def remove_host(self, name):
+    def remove_host(self, name: str) -> None:
         run(f"if [ -e /run/netns/{name} ]; then kill -KILL $(ip netns pids {name}) || true; ip netns delete {name}; fi")
 
-    def connect(self, host, *addresses, mac=None, switch="lan", interface="eth0"):
+    def connect(self, host: str, *addresses: str, mac: str | None = None, switch: str = "lan", interface: str = "eth0") -> None:
         """Connects a host to a switch, whose port is named HOST-INTERFACE."""
         peer = f"name {interface} netns {host}" + (f" address {mac}" if mac else "")
         run(f"ip link add name {host}-{interface} master {switch} up type veth peer {peer}")
         on(host, bring_up(interface, *addresses))
 
 
-def arp_responders(addresses, source, wait=1.0):
+def arp_responders(addresses: Collection[str], source: str, wait: float = 1.0) -> dict[str, set[bytes]]:
     """Sends an ARP request for each address on the switch `lan`, and returns the MAC addresses in the replies by address."""
     found = collections.defaultdict(set)
     with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as link:

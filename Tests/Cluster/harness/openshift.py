@@ -8,15 +8,18 @@ import base64
 import contextlib
 import http.server
 import json
+import pathlib
 import socketserver
 import ssl
 import threading
+from collections.abc import Iterator
 
 import yaml
 
 from harness import NAMESPACE
 from harness.api import new_object, schemaless_crd
 from harness.commands import run
+from harness.lab import Lab
 
 ASSIGNED_UID = 1000680000
 REQUIRED_SCC = "openshift.io/required-scc"
@@ -30,7 +33,7 @@ _REJECTION = "unable to validate against any security context constraint: " + ",
 class _Admission(http.server.BaseHTTPRequestHandler):
     """Admits a Pod on the host network if its ServiceAccount may use a suitable SCC, and other Pods like `restricted-v2`."""
 
-    def may_use(self, scc, account):
+    def may_use(self, scc: str, account: str) -> bool:
         api = self.server.api
         attributes = {"verb": "use", "group": "security.openshift.io", "resource": "securitycontextconstraints", "name": scc}
         spec = {
@@ -40,7 +43,7 @@ class _Admission(http.server.BaseHTTPRequestHandler):
         exists = scc == "privileged" or bool(api.find("SecurityContextConstraints", scc))
         return exists and api.request("POST", api.path("SubjectAccessReview"), {"spec": spec})["status"]["allowed"]
 
-    def do_POST(self):
+    def do_POST(self) -> None:
         review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         request = review.pop("request")
         pod = request["object"]["spec"]
@@ -73,7 +76,7 @@ def _encoded(text):
 
 
 @contextlib.contextmanager
-def simulated_openshift(lab, directory):
+def simulated_openshift(lab: Lab, directory: pathlib.Path) -> Iterator[str]:
     """Runs the webhook on the client, and yields a manifest with the platform's objects."""
     address = lab.host_address("client")
     names = f"-subj /CN=admission -addext subjectAltName=IP:{address}"

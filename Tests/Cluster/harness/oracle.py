@@ -4,8 +4,12 @@ import contextlib
 import itertools
 import json
 import logging
+from collections.abc import Callable, Iterator
 
+from harness.aliases import JSONObject
 from harness.commands import attempt
+from harness.installation import Installation
+from harness.prometheus import Prometheus
 from harness.traffic import Requests, connects, fetch, ip_version, repeating, wait_until_serving
 from harness.waiting import wait_until
 
@@ -13,24 +17,24 @@ from harness.waiting import wait_until
 TIMEOUT = 90
 
 
-def eventually(check, description):
+def eventually(check: Callable[[], object], description: str) -> None:
     """Repeats `check` until its assertions hold."""
     wait_until(lambda: check() or True, description, TIMEOUT, interval=2, tolerating=AssertionError)
 
 
-def findings(explanation):
+def findings(explanation: JSONObject) -> list[JSONObject]:
     return [check for check in explanation["checks"] if check["state"] in ("failed", "warning")]
 
 
 class Oracle:
     """Checks the reports about Services in the default namespace."""
 
-    def __init__(self, installation, prometheus):
+    def __init__(self, installation: Installation, prometheus: Prometheus) -> None:
         self._lab = installation.lab
         self._cli = installation.cli
         self._prometheus = prometheus
 
-    def problems(self):
+    def problems(self) -> list[JSONObject]:
         """Returns the problems of `status`, without the warnings about past restarts and about the lab's BGP prefixes."""
         ignored = "ComponentRestarted", "DocumentationAddress"
         return [problem for problem in self._cli.report("status")["problems"] if problem["reason"] not in ignored]
@@ -44,7 +48,7 @@ class Oracle:
             return bool(lab.cached_owner(address))
         return bool(lab.responders(address))
 
-    def check(self, service):
+    def check(self, service: str) -> None:
         """Checks the reports about a lasting state, whether or not the client can connect."""
         addresses = self._lab.api.wait_for_addresses(service)
 
@@ -68,7 +72,7 @@ class Oracle:
         # Several attempts reach every node and every Pod.
         return fetch(address, as_new_client=True) and all(fetch(address) for _ in range(20))
 
-    def check_recovery(self, service):
+    def check_recovery(self, service: str) -> None:
         """Checks that all reports are clean soon after the client can connect again."""
 
         def compare():
@@ -82,7 +86,7 @@ class Oracle:
         eventually(compare, "all reports are clean")
 
     @contextlib.contextmanager
-    def harmless(self, *services):
+    def harmless(self, *services: str) -> Iterator[list[JSONObject]]:
         """Runs the commands throughout a block. None may call a Service broken, unless the client loses a packet meanwhile.
 
         Yields a list that receives the reports that were checked.

@@ -10,10 +10,14 @@ import textwrap
 import time
 import urllib.parse
 import urllib.request
+from collections.abc import Callable
+from typing import Any
 
 from harness import NAMESPACE, ROOT
+from harness.aliases import JSONObject, Labels
 from harness.api import API_ERRORS, new_object
 from harness.commands import Background, network_namespace
+from harness.lab import Lab
 from harness.traffic import repeating
 from harness.waiting import wait_until
 
@@ -40,13 +44,13 @@ scrape_configs:
 """
 
 
-def rules(speedup=1):
+def rules(speedup: int = 1) -> str:
     """Returns a rule file in which all durations are divided by `speedup`."""
     text = textwrap.dedent(re.search(r"^  groups:\n( .*\n)+", RENDERED_OBJECTS.read_text(), re.MULTILINE)[0])
     return re.sub(r"\b(\d+)m\b", lambda match: f"{int(match[1]) * 60 // speedup}s", text)
 
 
-def panels():
+def panels() -> dict[str, list[str]]:
     """Returns the queries of each dashboard panel by title."""
     entries = json.loads(DASHBOARD.read_text())["panels"]
     return {panel["title"]: [target["expr"] for target in panel["targets"]] for panel in entries if "targets" in panel}
@@ -57,15 +61,15 @@ def _monitor(kind, labels, namespace, **spec):
     return new_object(MONITORING_API, kind, None, spec=spec)
 
 
-def pod_monitor(labels, namespace=NAMESPACE, **endpoint):
+def pod_monitor(labels: Labels, namespace: str = NAMESPACE, **endpoint: Any) -> JSONObject:
     return _monitor("PodMonitor", labels, namespace, podMetricsEndpoints=[endpoint])
 
 
-def service_monitor(labels, **endpoint):
+def service_monitor(labels: Labels, **endpoint: Any) -> JSONObject:
     return _monitor("ServiceMonitor", labels, NAMESPACE, endpoints=[endpoint], jobLabel="app.kubernetes.io/name")
 
 
-def alert(expression):
+def alert(expression: str) -> JSONObject:
     group = {"name": "custom", "rules": [{"alert": "Custom", "expr": expression}]}
     return new_object(MONITORING_API, "PrometheusRule", None, spec={"groups": [group]})
 
@@ -73,7 +77,7 @@ def alert(expression):
 class _Server(contextlib.ExitStack):
     """Runs on the control plane's host, which has routes to the Pods. The file `token` belongs to a ServiceAccount."""
 
-    def __init__(self, lab, namespace, account):
+    def __init__(self, lab: Lab, namespace: str, account: str) -> None:
         super().__init__()
         self._api = lab.api
         self._netns = lab.netns("control")
@@ -96,7 +100,7 @@ class _Server(contextlib.ExitStack):
         with network_namespace(self._netns), urllib.request.urlopen(url, timeout=60) as response:
             return json.load(response)["data"]
 
-    def query(self, expression, **parameters):
+    def query(self, expression: str, **parameters: Any) -> list[Labels]:
         """Returns the labels of each series in the result."""
         return [series["metric"] for series in self._request("query", query=expression, **parameters)["result"]]
 
@@ -107,7 +111,7 @@ class Prometheus(_Server):
     Prometheus waits five seconds before its first scrape. To save that time, start it before you create the Services.
     """
 
-    def __init__(self, lab, speedup=1):
+    def __init__(self, lab: Lab, speedup: int = 1) -> None:
         super().__init__(lab, NAMESPACE, "metrics-reader")
         self._start_time = time.time()
         self._last_read = self._start_time
@@ -133,10 +137,10 @@ class Prometheus(_Server):
             (self._directory / "targets").write_text(json.dumps(targets))
             (self._directory / "targets").replace(self._directory / "targets.json")
 
-    def alerts(self, states="firing"):
+    def alerts(self, states: str = "firing") -> set[str]:
         return {labels["alertname"] for labels in self.query(f'ALERTS{{alertstate=~"{states}"}}')}
 
-    def read_fired(self):
+    def read_fired(self) -> set[str]:
         """Returns the alerts that have fired since the previous call."""
         for rule in self._request("rules")["groups"][0]["rules"]:
             assert rule["health"] != "err", f"cannot evaluate {rule['name']}: {rule['lastError']}"
@@ -145,7 +149,7 @@ class Prometheus(_Server):
         self._last_read = now
         return {labels["alertname"] for labels in self.query(expression, time=now)}
 
-    def wait_until_silent(self):
+    def wait_until_silent(self) -> None:
         """Waits until every Pod is being scraped, and no alert is pending or firing."""
 
         def is_silent():
@@ -154,7 +158,7 @@ class Prometheus(_Server):
 
         self.wait(is_silent, "all Pods are scraped and no alert is active")
 
-    def wait(self, condition, description):
+    def wait(self, condition: Callable[[], object], description: str) -> None:
         """Like `wait_until`, but a failure shows the active alerts."""
         try:
             wait_until(condition, description, 180, interval=0.3, tolerating=API_ERRORS)
@@ -162,7 +166,7 @@ class Prometheus(_Server):
             error.add_note(f"active alerts: {self.query('ALERTS')}; failed scrapes: {self.query('up == 0')}")
             raise
 
-    def shows(self, title, comparison):
+    def shows(self, title: str, comparison: str) -> bool:
         """Returns whether each query of a dashboard panel has had a value that satisfies a comparison, such as `> 0`."""
         period = {"start": self._start_time, "end": time.time(), "step": 2}
         queries = [f"({query.replace('$__rate_interval', '8s')}) {comparison}" for query in panels()[title]]
@@ -188,7 +192,7 @@ class DiscoveringPrometheus(_Server):
     the name of a target's monitor, or `annotations` for the job that follows the Pods' scrape annotations.
     """
 
-    def __init__(self, lab, account):
+    def __init__(self, lab: Lab, account: str) -> None:
         super().__init__(lab, *account.split(":"))
         address = {
             "source_labels": ["__meta_kubernetes_pod_ip", "__meta_kubernetes_pod_annotation_prometheus_io_port"],
@@ -230,7 +234,7 @@ class DiscoveringPrometheus(_Server):
             "relabel_configs": [_keep("pod_phase", "Running"), *steps, *labels],
         }
 
-    def wait_until_scraped(self):
+    def wait_until_scraped(self) -> None:
         """Waits until Pods and Endpoints have been discovered, and all targets are up."""
 
         def is_scraped():

@@ -6,12 +6,15 @@ import logging
 import pathlib
 import re
 import time
+from collections.abc import Collection, Iterator
 
 from harness import NAMESPACE, ROOT, guide
+from harness.aliases import JSONObject
 from harness.api import condition
 from harness.commands import Background, attempt, run
-from harness.installation import CONFIGURATION_KINDS, Installation
+from harness.installation import CONFIGURATION_KINDS, Installation, Services
 from harness.installers import CLUSTER_KINDS, NAMESPACED_KINDS, objects
+from harness.lab import Lab
 from harness.traffic import Requests, repeating, wait_until_serving
 from harness.waiting import wait_until, wait_until_empty
 
@@ -67,7 +70,7 @@ class RoundTrip(Installation):
     `substitutions` maps regular expressions in the guide's commands, such as the URL of a chart, to their replacements.
     """
 
-    def __init__(self, lab, directory, substitutions=None):
+    def __init__(self, lab: Lab, directory: pathlib.Path, substitutions: dict[str, str] | None = None) -> None:
         # The configuration must be valid for both implementations.
         self.attach(lab, "upstream")
         self.directory = directory
@@ -75,16 +78,16 @@ class RoundTrip(Installation):
         for name in "bundle", "samples":
             (directory / name).symlink_to(ROOT / name)
 
-    def substituted(self, script):
+    def substituted(self, script: str) -> str:
         for pattern, replacement in self.substitutions.items():
             script = re.sub(pattern, replacement, script)
         return script
 
-    def run(self, script):
+    def run(self, script: str) -> str:
         logging.info("running %s", script)
         return run(self.substituted(script), cwd=self.directory, timeout=900)
 
-    def follow(self, page, *headings, interrupted=False):
+    def follow(self, page: str, *headings: str, interrupted: bool = False) -> None:
         """Runs sections of a page in docs/installation. If `interrupted`, a section starts over after each of its commands."""
         for heading in headings:
             # Bash would not stop at an error on the left of `&&`.
@@ -96,7 +99,7 @@ class RoundTrip(Installation):
                     self.run(script[:end])
             self.run(script)
 
-    def preview(self):
+    def preview(self) -> JSONObject:
         """Saves `migration.yaml` as the guide does, and returns the report."""
         command = guide.commands("docs/installation/migration.md", "Preview the result").strip()
         # The preview exits with status 2 if it finds a difference.
@@ -104,20 +107,20 @@ class RoundTrip(Installation):
         self.report = json.loads(attempt("metallb plan --migrate -o json --request-timeout=1m").stdout)
         return self.report
 
-    def assert_as_predicted(self, services):
+    def assert_as_predicted(self, services: Services) -> None:
         """Compares the Services with the last preview. `guarded` has shown that their addresses are unchanged."""
         assert self.report["addressChanges"] == self.report["unhandledServices"] == self.report["rejections"] == []
         assert self.report["announced"] == 1
         [node] = [move.get("expectedNode") for move in self.report["moves"]] or [services.owner]
         wait_until(lambda: self.announcing_node() == node, f"the announcing node is {node}")
 
-    def record(self):
+    def record(self) -> dict[str, JSONObject]:
         """Returns the fields of all objects that an installation or its configuration can consist of."""
         kinds = _KINDS + (["MetalLB"] if self.api.find("CustomResourceDefinition", "metallbs.metallb.io") else [])
         recorded = {name: dict(_fields(f"{name} ", item)) for name, item in objects(self.api, kinds).items()}
         return {name: fields for name, fields in recorded.items() if fields}
 
-    def assert_restored(self, recorded, except_for=()):
+    def assert_restored(self, recorded: dict[str, JSONObject], except_for: Collection[str] = ()) -> None:
         """Compares the cluster with a result of `record`. `except_for` has regular expressions for documented differences."""
 
         def unexpected():
@@ -127,7 +130,7 @@ class RoundTrip(Installation):
         wait_until_empty(unexpected, "the objects are as they were", timeout=30)
 
     @contextlib.contextmanager
-    def guarded(self):
+    def guarded(self) -> Iterator[None]:
         """Asserts that no address changes even briefly, that the configuration survives, and that controllers never compete."""
 
         def configuration():
@@ -146,7 +149,7 @@ class RoundTrip(Installation):
         assert configuration() == before
 
     @contextlib.contextmanager
-    def outage(self, services, at_most):
+    def outage(self, services: Services, at_most: float) -> Iterator[None]:
         """Asserts for how many seconds new clients cannot reach each Service. A cached MAC address would hide a layer 2 outage."""
         with contextlib.ExitStack() as stack:
             stack.enter_context(repeating(lambda: run(["ip", "neighbour", "flush", "to", services.address]), 0.7))
@@ -164,7 +167,7 @@ class RoundTrip(Installation):
         print(f"outage in seconds: {json.dumps(seconds)}")
         assert max(seconds.values()) <= at_most, seconds
 
-    def assert_stable(self, services):
+    def assert_stable(self, services: Services) -> None:
         """Asserts that no container restarts for three minutes, and that the Services then work."""
 
         def restarts():
@@ -179,7 +182,7 @@ class RoundTrip(Installation):
         assert restarts() == before
         self.assert_serving(services)
 
-    def assert_serving(self, services):
+    def assert_serving(self, services: Services) -> None:
         """Asserts that a new client reaches the Services, and that new Services also work."""
         run("ip neighbour flush all")
         routed = self.expose("new-routed", "bgp") if services.routed else []

@@ -1,10 +1,14 @@
 """Additional routers for a lab, which run the files in samples/routers with Debian's packages."""
 
+import contextlib
 import json
+import pathlib
 import re
+from collections.abc import Collection
 
 from harness import ROOT
 from harness.commands import Background, run
+from harness.lab import Lab
 from harness.waiting import wait_until
 
 SAMPLES = ROOT / "samples/routers"
@@ -23,7 +27,7 @@ class Router:
     `name` is a directory in .build/routers, where hack/test unpacks the packages.
     """
 
-    def __init__(self, lab, cleanup, name, number):
+    def __init__(self, lab: Lab, cleanup: contextlib.ExitStack, name: str, number: int) -> None:
         self.lab = lab
         self.name = name
         self.root = ROOT / ".build/routers" / name
@@ -74,7 +78,7 @@ class Router:
     def _run(self, *command):
         return self.lab.on(self.name, ["chroot", self.root, *command])
 
-    def next_hops(self, addresses):
+    def next_hops(self, addresses: Collection[str]) -> list[set[str]]:
         """Returns a set for each address, with the nodes to which the kernel forwards its packets."""
         routes = json.loads(self.lab.on(self.name, ["ip", "-json", "route", "show", "table", "all"]))
 
@@ -84,12 +88,12 @@ class Router:
 
         return [nodes(address) for address in addresses]
 
-    def connections(self, excluding):
+    def connections(self, excluding: str) -> set[tuple[str, ...]]:
         """Returns both ends of each BGP connection, except those of one node."""
         selector = f"sport = 179 and not dst {self.lab.host_address(excluding)}"
         return {tuple(line.split()[2:]) for line in self.lab.on(self.name, f"ss -Htn state established {selector}").splitlines()}
 
-    def save_diagnostics(self, directory):
+    def save_diagnostics(self, directory: pathlib.Path) -> None:
         (directory / f"{self.name}.log").write_text("".join(process.output for process in self._processes))
 
 
@@ -100,13 +104,13 @@ class BIRD(Router):
         self._start_daemon("run/bird/bird.ctl", "bird", "-f")
         self.title = re.search(r"BIRD [\d.]+", self._run("birdc", "show status"))[0]
 
-    def bfd_sessions(self):
+    def bfd_sessions(self) -> int:
         return self._run("birdc", "show bfd sessions").split().count("Up")
 
-    def remove(self, node):
+    def remove(self, node: str) -> None:
         self._reload(re.sub(rf".* {self.lab.host_address(node)} .*\n", "", self.configuration))
 
-    def restore(self):
+    def restore(self) -> None:
         self._reload(self.configuration)
 
     def _reload(self, text):
@@ -125,11 +129,11 @@ class FRR(Router):
         self.restore()
         self.title = "FRR " + self._run("vtysh", "-c", "show version").split()[1]
 
-    def bfd_sessions(self):
+    def bfd_sessions(self) -> int:
         return self._run("vtysh", "-c", "show bfd peers brief").split().count("up")
 
-    def remove(self, node):
+    def remove(self, node: str) -> None:
         self._run("vtysh", "-c", "configure", "-c", "router bgp", "-c", f"no neighbor {self.lab.host_address(node)}")
 
-    def restore(self):
+    def restore(self) -> None:
         self._run("vtysh", "--boot")

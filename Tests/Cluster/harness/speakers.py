@@ -9,11 +9,14 @@ import os
 import pathlib
 import re
 import socket
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from harness import NAMESPACE
+from harness.aliases import Argument, Environment, StrPath
 from harness.api import metallb_object, new_object
-from harness.commands import CommandError, network_namespace, run
-from harness.control_plane import gossip_environment
+from harness.commands import Background, CommandError, network_namespace, run
+from harness.control_plane import ControlPlane, gossip_environment
+from harness.limits import SmallNode
 from harness.network import arp_responders, on
 from harness.waiting import wait_until
 
@@ -28,41 +31,41 @@ _EXCLUDED_INTERFACES = [
 ] + ["^lo$"]
 
 
-def node_address(node):
+def node_address(node: int) -> str:
     return f"198.18.1.{node}"
 
 
-def service_address(number):
+def service_address(number: int) -> str:
     return f"198.18.{32 + number // 250}.{number % 250 + 1}"
 
 
-def find_owners(addresses, wait=1.0):
+def find_owners(addresses: Collection[str], wait: float = 1.0) -> dict[str, set[int]]:
     """Sends an ARP request for each address, and returns the nodes that the replies name."""
     return {address: {mac[-1] for mac in macs} for address, macs in arp_responders(addresses, CLIENT_ADDRESS, wait).items()}
 
 
-def process_status(process, field):
+def process_status(process: Background, field: str) -> int:
     """Returns a number from /proc/PID/status, where memory is in KiB."""
     return int(re.search(rf"{field}:\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())[1])
 
 
-def descriptor_count(process):
+def descriptor_count(process: Background) -> int:
     return len(os.listdir(f"/proc/{process.pid}/fd"))
 
 
-def create_configuration(plane, addresses=POOL):
+def create_configuration(plane: ControlPlane, addresses: str = POOL) -> None:
     """Creates the CRDs, the gossip key, and a pool named "pool" that is advertised in layer 2."""
     plane.install_crds()
     plane.api.apply(metallb_object("IPAddressPool", "pool", addresses=[addresses]), metallb_object("L2Advertisement", "pool"))
     plane.api.apply(new_object("v1", "Secret", "memberlist", NAMESPACE, stringData={"secretkey": "k" * 32}))
 
 
-def component_command(path, component):
+def component_command(path: StrPath, component: str) -> list[StrPath]:
     """Returns the command of a component, for a `metallb` binary or a directory with upstream's binaries."""
     return [f"{path}/{component}"] if os.path.isdir(path) else [path, component]
 
 
-def component_environment(pod, address, has_gossip):
+def component_environment(pod: str, address: str, has_gossip: bool) -> dict[str, Argument]:
     environment = {
         "METALLB_NAMESPACE": NAMESPACE,
         "METALLB_BGP_TYPE": "native",
@@ -78,13 +81,13 @@ def component_environment(pod, address, has_gossip):
 class SpeakerNetwork:
     """Adds a client to a control plane that has a `lan` and the objects of `create_configuration`."""
 
-    def __init__(self, plane):
+    def __init__(self, plane: ControlPlane) -> None:
         self.plane = plane
         self.api = plane.api
         run(f"ip address add {CLIENT_ADDRESS}/16 dev lan")
         plane.write("etc/metallb/excludel2.yaml", json.dumps({"announcedInterfacesToExclude": _EXCLUDED_INTERFACES}))
 
-    def create_nodes(self, nodes, answers_probes=True):
+    def create_nodes(self, nodes: Iterable[int], answers_probes: bool = True) -> None:
         """Creates a network namespace, a Node and a speaker Pod for each node."""
         plane = self.plane
         for node in nodes:
@@ -102,7 +105,7 @@ class SpeakerNetwork:
             plane.create_node(name, address)
             plane.create_pod(f"speaker-{node}", name, address)
 
-    def create_services(self, numbers):
+    def create_services(self, numbers: Collection[int]) -> list[str]:
         """Creates load balancers named s0, s1 and so on, each with one endpoint. Returns their addresses."""
         spec = {"type": "LoadBalancer", "allocateLoadBalancerNodePorts": False, "ports": [{"port": 80}]}
         for number in numbers:
@@ -114,24 +117,34 @@ class SpeakerNetwork:
             self.plane.create_endpoint(name, f"10.64.{number // 250}.{number % 250 + 1}", "n1")
         return [service_address(number) for number in numbers]
 
-    def delete_services(self, numbers):
+    def delete_services(self, numbers: Collection[int]) -> None:
         for number in numbers:
             self.api.delete("Service", f"s{number}")
             self.api.delete("EndpointSlice", f"s{number}-ipv4")
 
-    def start(self, path, component, node, arguments=(), environment=None, wrapper=()):
+    def start(
+        self,
+        path: StrPath,
+        component: str,
+        node: int,
+        arguments: Sequence[Argument] = (),
+        environment: Environment | None = None,
+        wrapper: Sequence[Argument] = (),
+    ) -> Background:
         """Starts a component on a node. `wrapper` is a command that executes its arguments."""
         # The process has its own mount namespace, so this machine's /etc does not change.
         mount = ["sh", "-ec", 'mount -t overlay -o lowerdir=etc:/etc overlay /etc; exec "$@"', "sh"]
         command = [*mount, *wrapper, *component_command(path, component), *arguments]
         return self.plane.start(f"n{node}", command, environment, host=f"n{node}")
 
-    def start_speaker(self, path, node, arguments=(), wrapper=()):
+    def start_speaker(
+        self, path: StrPath, node: int, arguments: Sequence[Argument] = (), wrapper: Sequence[Argument] = ()
+    ) -> Background:
         environment = component_environment(f"speaker-{node}", node_address(node), has_gossip=True)
         environment["METALLB_NODE_NAME"] = f"n{node}"
         return self.start(path, "speaker", node, ["--port", METRICS_PORT, *arguments], environment, wrapper)
 
-    def wait_for_statuses(self, speaker, kind, count, timeout):
+    def wait_for_statuses(self, speaker: Background, kind: str, count: int, timeout: float) -> None:
         """Allows for a few resources that a speaker has duplicated or left behind."""
 
         def current_count():
@@ -141,16 +154,16 @@ class SpeakerNetwork:
 
         wait_until(lambda: count <= current_count() <= count + 50, f"there are {count} {kind} resources", timeout, interval=2)
 
-    def metrics(self, node):
+    def metrics(self, node: int) -> str:
         url = f"https://{node_address(node)}:{METRICS_PORT}/metrics"
         return run(["curl", "-fsSk", "--compressed", "--max-time", 10, "--header", "Authorization: Bearer admin", url])
 
-    def probe(self, node, path, timeout=1):
+    def probe(self, node: int, path: str, timeout: float = 1) -> str:
         """Requests /healthz or /readyz, by default with the kubelet's timeout. Raises CommandError if that fails."""
         return on(f"n{node}", f"curl -fsS --max-time {timeout} --write-out %{{http_code}} http://127.0.0.1:17472{path}")
 
     @contextlib.contextmanager
-    def router(self, bfd_interval=None):
+    def router(self, bfd_interval: int | None = None) -> Iterator[Background]:
         """Runs BIRD as the BGP peer of node 1, and yields its process. `bfd_interval` is in milliseconds."""
         selectors = [{"matchLabels": {"kubernetes.io/hostname": "n1"}}]
         peer = metallb_object(
@@ -170,17 +183,17 @@ class SpeakerNetwork:
             wait_until(lambda: self.plane.birdc("show status"), "BIRD runs", tolerating=CommandError)
             yield bird
 
-    def has_routes(self, count):
+    def has_routes(self, count: int) -> bool:
         return f" {count} imported" in self.plane.birdc("show protocols all")
 
-    def is_bfd_up(self):
+    def is_bfd_up(self) -> bool:
         return " Up " in self.plane.birdc("show bfd sessions")
 
 
 class SmallCluster(contextlib.ExitStack):
     """Services, a router, and speakers on nodes 2 and 3. The caller starts the speaker on node 1, which peers with the router."""
 
-    def __init__(self, network, path, bfd_interval=None, services=10):
+    def __init__(self, network: SpeakerNetwork, path: StrPath, bfd_interval: int | None = None, services: int = 10) -> None:
         super().__init__()
         self.network = network
         self.has_bfd = bool(bfd_interval)
@@ -188,7 +201,7 @@ class SmallCluster(contextlib.ExitStack):
         self.bird = self.enter_context(network.router(bfd_interval))
         self.others = [self.enter_context(network.start_speaker(path, node)) for node in (2, 3)]
 
-    def wait_for_speaker(self, speaker, timeout=120):
+    def wait_for_speaker(self, speaker: Background, timeout: float = 120) -> None:
         def is_announcing():
             speaker.require_running()
             has_sessions = self.network.has_routes(len(self.addresses)) and (not self.has_bfd or self.network.is_bfd_up())
@@ -196,10 +209,10 @@ class SmallCluster(contextlib.ExitStack):
 
         wait_until(is_announcing, "node 1 announces with BGP and on layer 2", timeout)
 
-    def replies_to_arp(self):
+    def replies_to_arp(self) -> bool:
         return {1} in find_owners(self.addresses).values()
 
-    def exercise(self, timeout=5):
+    def exercise(self, timeout: float = 5) -> None:
         """Requires the speaker to follow a new Service in time, and to respond to the kubelet, Prometheus and a client."""
         count = len(self.addresses)
         self.network.create_services([count])
@@ -212,7 +225,7 @@ class SmallCluster(contextlib.ExitStack):
         wait_until(lambda: self.network.has_routes(count), "the Service is withdrawn", timeout)
         assert self.replies_to_arp()
 
-    def drops_bfd_after_eviction(self, node):
+    def drops_bfd_after_eviction(self, node: SmallNode) -> bool:
         """Evicts the page cache of a SmallNode, and returns whether the router declares the speaker down."""
         self.bird.read()
         node.evict_page_cache()

@@ -11,21 +11,31 @@ import struct
 import termios
 import threading
 import time
+from collections.abc import Callable, Collection, Iterator
+from typing import Any
 
 from harness.commands import run
 from harness.waiting import wait_until
 
 
-def ip_version(address):
+def ip_version(address: str) -> int:
     return 6 if ":" in address else 4
 
 
-def ip_keyword(address):
+def ip_keyword(address: str) -> str:
     """Returns the name of the address's protocol in nftables rules."""
     return "ip6" if ":" in address else "ip"
 
 
-def fetch(address, connect_timeout=0.9, timeout=5, as_new_client=False, port=80, duration=0, source=None):
+def fetch(
+    address: str,
+    connect_timeout: float = 0.9,
+    timeout: float = 5,
+    as_new_client: bool = False,
+    port: int = 80,
+    duration: float = 0,
+    source: str | None = None,
+) -> bool:
     """Returns whether one HTTP request succeeds. A new client has to resolve the address with ARP or NDP first.
 
     The kernel completes a handshake however busy the server is, and repeats a SYN after one second. The default
@@ -45,21 +55,21 @@ def fetch(address, connect_timeout=0.9, timeout=5, as_new_client=False, port=80,
     return False
 
 
-def connects(address):
+def connects(address: str) -> bool:
     """Returns whether the first SYN is accepted. Unlike a request, a handshake cannot be reset by a move of the address."""
     with contextlib.suppress(OSError), socket.create_connection((address, 80), 0.9):
         return True
     return False
 
 
-def wait_until_serving(addresses, timeout=120):
+def wait_until_serving(addresses: Collection[str], timeout: float = 120) -> None:
     for address in addresses:
         # Several attempts reach every node and every Pod.
         wait_until(lambda: all(fetch(address) for _ in range(20)), f"{address} responds", timeout)
 
 
 @contextlib.contextmanager
-def repeating(action, interval):
+def repeating(action: Callable[[], object], interval: float) -> Iterator[None]:
     """Calls `action` every `interval` seconds in the background. Its error is raised at the end of the block."""
     done = threading.Event()
 
@@ -77,7 +87,7 @@ def repeating(action, interval):
 
 
 class _Stream:
-    def __init__(self, address, path, source_port):
+    def __init__(self, address: str, path: str, source_port: int) -> None:
         self.address = address
         self.is_closed = False
         self.has_new_data = False
@@ -88,7 +98,7 @@ class _Stream:
         assert self.socket.recv(4096).startswith(b"HTTP/1.1 200"), f"cannot open a stream to {address}"
         self.socket.setblocking(False)
 
-    def receive(self):
+    def receive(self) -> None:
         try:
             self.is_closed |= not self.socket.recv(1 << 20)
             self.has_new_data = True
@@ -97,14 +107,14 @@ class _Stream:
         except OSError:
             self.is_closed = True
 
-    def send(self):
+    def send(self) -> None:
         """Discards what has arrived, and sends an empty line, which an HTTP server ignores (RFC 9112, section 2.2)."""
         self.receive()
         self.has_new_data = False
         with contextlib.suppress(OSError):
             self.socket.send(b"\r\n")
 
-    def works(self):
+    def works(self) -> bool:
         self.receive()
         is_acknowledged = fcntl.ioctl(self.socket, termios.TIOCOUTQ, bytes(4)) == bytes(4)
         return self.has_new_data and is_acknowledged and not self.is_closed
@@ -117,7 +127,7 @@ class Streams(contextlib.ExitStack):
     More than 200 such streams overload the server; `slow` streams send every two seconds. `first_port` fixes the source ports.
     """
 
-    def __init__(self, addresses, count=30, slow=False, first_port=0):
+    def __init__(self, addresses: Collection[str], count: int = 30, slow: bool = False, first_port: int = 0) -> None:
         super().__init__()
         assert addresses and count
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
@@ -135,7 +145,7 @@ class Streams(contextlib.ExitStack):
             for stream in self._streams:
                 stream.send()
 
-    def broken(self, patience=30):
+    def broken(self, patience: float = 30) -> collections.Counter[str]:
         """Counts the broken streams by address. The result is empty if all work.
 
         A stream is broken if it was reset or closed, or if it carries no new data in both directions within `patience` seconds.
@@ -152,7 +162,7 @@ class Streams(contextlib.ExitStack):
 class Requests(contextlib.ExitStack):
     """Opens `rate` connections per second, to the addresses in turn. `options` are passed to `send`."""
 
-    def __init__(self, addresses, rate=20, send=fetch, **options):
+    def __init__(self, addresses: Collection[str], rate: int = 20, send: Callable[..., object] = fetch, **options: Any) -> None:
         super().__init__()
         self._attempts = []
         start = time.monotonic()
@@ -167,14 +177,14 @@ class Requests(contextlib.ExitStack):
         self.enter_context(repeating(request, 1 / rate))
 
     @property
-    def count(self):
+    def count(self) -> int:
         return len(self._attempts)
 
-    def failures(self):
+    def failures(self) -> list[tuple[float, str]]:
         """Returns the start, in seconds since the first request, and the address of each failed request."""
         return [(round(start, 2), address) for start, address, result in list(self._attempts) if not result.result()]
 
-    def outage(self):
+    def outage(self) -> float:
         """Returns the seconds from the first failed request to the request after the last failed one."""
         attempts = list(self._attempts)
         failed = [index for index, (_, _, result) in enumerate(attempts) if not result.result()]
@@ -183,7 +193,7 @@ class Requests(contextlib.ExitStack):
         assert failed[-1] + 1 < len(attempts), "the outage has not ended"
         return attempts[failed[-1] + 1][0] - attempts[failed[0]][0]
 
-    def wait_for_recovery(self, successes=60):
+    def wait_for_recovery(self, successes: int = 60) -> None:
         """Waits until that many requests in a row, all started after this call, have succeeded."""
         first = self.count
 

@@ -12,6 +12,7 @@ import yaml
 from harness import BINARIES, ROOT, UPSTREAM
 from harness.commands import attempt, run
 from harness.installers import pod_spec
+from harness.lab import Lab
 
 # The layers and the entry point of each image. frr-k8s needs a shell, which the layer `frr` has.
 IMAGES = {
@@ -24,7 +25,7 @@ IMAGES = {
 SIDECAR_RESOURCES = {"requests": {"cpu": "100m"}}
 
 
-def import_upstream_images(lab):
+def import_upstream_images(lab: Lab) -> None:
     """Imports the images with every tag that upstream's installers or our operator use. A second call does nothing.
 
     Hashing and unpacking a gigabyte on each node would take minutes. Each layer therefore contains only a marker file, and its
@@ -45,7 +46,7 @@ def import_upstream_images(lab):
             run(["cp", "-alT", directory / marker.stem, marker.parent])
 
 
-def install_frr_k8s():
+def install_frr_k8s() -> None:
     """Installs frr-k8s in the namespace `frr-k8s-system`, for the backend `frr-k8s-external`."""
     items = list(yaml.safe_load_all((UPSTREAM / "frr-k8s/frr-k8s.yaml").read_text()))
     [daemon_set] = [item for item in items if item["kind"] == "DaemonSet"]

@@ -2,9 +2,20 @@
 
 import logging
 import time
+from collections.abc import Callable, Iterable
+from typing import Literal, TypeVar
+
+T = TypeVar("T")
+ExceptionTypes = tuple[type[Exception], ...]
 
 
-def wait_until(condition, description, timeout=120, interval=0.1, tolerating=()):
+def wait_until(
+    condition: Callable[[], T | Literal[False] | None],
+    description: str,
+    timeout: float = 120,
+    interval: float = 0.1,
+    tolerating: type[Exception] | ExceptionTypes = (),
+) -> T:
     """Calls `condition` until it returns a true value, and returns that value.
 
     Raises AssertionError after `timeout` seconds. The exception types in `tolerating` count as false, and the last one is reported.
@@ -24,7 +35,9 @@ def wait_until(condition, description, timeout=120, interval=0.1, tolerating=())
         time.sleep(interval)
 
 
-def wait_until_empty(find, description, timeout=120, tolerating=()):
+def wait_until_empty(
+    find: Callable[[], Iterable[object]], description: str, timeout: float = 120, tolerating: ExceptionTypes = ()
+) -> None:
     """Calls `find` until it returns no elements. A timeout reports the remaining ones."""
     __tracebackhide__ = True
 
@@ -36,7 +49,7 @@ def wait_until_empty(find, description, timeout=120, tolerating=()):
     wait_until(is_empty, description, timeout, 0.25, (AssertionError, *tolerating))
 
 
-def seconds_until(condition, description, timeout=120):
+def seconds_until(condition: Callable[[], object], description: str, timeout: float = 120) -> float:
     """Returns how long it took until the condition held."""
     start = time.monotonic()
     wait_until(condition, description, timeout, interval=0.02)
