@@ -12,6 +12,7 @@ from harness.traffic import fetch, wait_until_serving
 from harness.waiting import wait_until
 
 pytestmark = [pytest.mark.smoke, pytest.mark.lab(nodes=2)]
+QUICK_START = "docs/getting-started/quick-start.md"
 
 
 def object_names():
@@ -41,6 +42,12 @@ def test_the_readme_installs_metallb_exposes_a_service_and_leaves_nothing_behind
     expose_service(lab)
     guide.assert_readme_shows("Expose a Service", guide.with_example_address(run("kubectl get service web"), lab.address()))
     assert object_names() - original >= {"deployment.apps/controller", "daemonset.apps/speaker"}
+
+    # The reader continues with the quick start, while the README's pool and Service still exist.
+    run(guide.commands(QUICK_START, "Keep an existing pool"))
+    run(guide.commands(QUICK_START, "4. Create a Service"))
+    assert not lab.api.list("IPAddressPool", NAMESPACE)
+    assert lab.api.wait_for_addresses("web") == [lab.address()]
 
     def nothing_remains():
         assert object_names() - original == set()
