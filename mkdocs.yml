@@ -27,6 +27,11 @@ theme:
 extra_css:
 - stylesheets/extra.css
 
+plugins:
+- search:
+    # Also split at punctuation, so that `loadBalancerIPs` finds `metallb.io/loadBalancerIPs`.
+    separator: '[\s\-,:=/.()\[\]"]+'
+
 markdown_extensions:
 - tables
 - pymdownx.highlight
