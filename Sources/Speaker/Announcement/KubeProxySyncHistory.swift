@@ -1,6 +1,6 @@
 import NetworkAddresses
 
-/// What successive reports show about kube-proxy's syncs. Times are relative to the Unix epoch.
+/// Tracks the start and end of kube-proxy's last sync for each family. Times are relative to the Unix epoch.
 struct KubeProxySyncHistory: Sendable {
   struct Sync {
     /// A lower bound. The start matters because a change that arrives during a sync is applied by the next one.
