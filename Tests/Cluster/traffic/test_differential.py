@@ -41,6 +41,7 @@ IN_CI = {"ports_return_one_by_one", "another_node_gains_an_address"}
 # outage (3 to 3.5 s), memberlist's timeout (about 6 s), BGP's restart time (15 s) and the wait for a speaker (30 s).
 MATRIX = [
     ([3, 2], ["carrier"], ["one", "all"], [2, 4, 10]),
+    ([3, 2], ["carrier"], ["all"], [6]),
     ([3, 2], ["blocked_port"], ["one", "all"], [2, 4]),
     ([3, 2], ["second_carrier"], ["one", "staggered"], [8]),
     ([3, 2], ["carrier", "restart"], ["turns"], [2]),
