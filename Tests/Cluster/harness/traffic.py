@@ -3,6 +3,7 @@
 import collections
 import concurrent.futures
 import contextlib
+import errno
 import fcntl
 import itertools
 import resource
@@ -17,6 +18,9 @@ from typing import Any
 from harness.commands import run
 from harness.waiting import wait_until
 
+# Some faults filter lower ports. Higher ones are for the kernel, and for tests that choose their own.
+_SOURCE_PORTS = itertools.cycle(range(11000, 29000))
+
 
 def ip_version(address: str) -> int:
     return 6 if ":" in address else 4
@@ -27,6 +31,20 @@ def ip_keyword(address: str) -> str:
     return "ip6" if ":" in address else "ip"
 
 
+def connect(address: str, port: int, timeout: float, source: str = "") -> socket.socket:
+    """Opens a TCP connection from a port that has not been used recently.
+
+    A SYN that reaches a node before kube-proxy's rules leaves a conntrack entry without NAT for two minutes. If the kernel chose the
+    same port again, that connection would fail with "No route to host" (see findings/early-syn-blocks-its-port.sh).
+    """
+    while True:
+        try:
+            return socket.create_connection((address, port), timeout, (source, next(_SOURCE_PORTS)))
+        except OSError as error:
+            if error.errno != errno.EADDRINUSE:
+                raise
+
+
 def fetch(
     address: str,
     connect_timeout: float = 0.9,
@@ -34,7 +52,7 @@ def fetch(
     as_new_client: bool = False,
     port: int = 80,
     duration: float = 0,
-    source: str | None = None,
+    source: str = "",
 ) -> bool:
     """Returns whether one HTTP request succeeds. A new client has to resolve the address with ARP or NDP first.
 
@@ -44,10 +62,7 @@ def fetch(
     """
     if as_new_client:
         run(["ip", "neighbour", "flush", "to", address])
-    with (
-        contextlib.suppress(OSError),
-        socket.create_connection((address, port), connect_timeout, source and (source, 0)) as connection,
-    ):
+    with contextlib.suppress(OSError), connect(address, port, connect_timeout, source) as connection:
         connection.settimeout(timeout)
         time.sleep(duration)
         connection.sendall(b"GET / HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n")
@@ -57,7 +72,7 @@ def fetch(
 
 def connects(address: str) -> bool:
     """Returns whether the first SYN is accepted. Unlike a request, a handshake cannot be reset by a move of the address."""
-    with contextlib.suppress(OSError), socket.create_connection((address, 80), 0.9):
+    with contextlib.suppress(OSError), connect(address, 80, 0.9):
         return True
     return False
 
@@ -91,7 +106,7 @@ class _Stream:
         self.address = address
         self.is_closed = False
         self.has_new_data = False
-        self.socket = socket.create_connection((address, 80), 30, ("", source_port) if source_port else None)
+        self.socket = socket.create_connection((address, 80), 30, ("", source_port)) if source_port else connect(address, 80, 30)
         # Closing sends a reset, which also ends the connection in the node's conntrack table.
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         self.socket.sendall(f"GET {path} HTTP/1.1\r\nHost: test\r\n\r\n".encode())

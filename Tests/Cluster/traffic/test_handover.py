@@ -106,7 +106,7 @@ def test_connections_survive_when_the_owner_is_wrongly_declared_dead(lab, servic
 
 
 def test_connections_survive_a_move_to_a_node_with_time_wait_entries_for_their_ports(lab, services):
-    for port, address in enumerate(services.layer2 * 50, 20000):
+    for port, address in enumerate(services.layer2 * 50, 29000):
         with socket.create_connection((address, 80), 30, ("", port)) as connection:
             # The server closes first, so that the client can reuse the port.
             connection.sendall(b"GET / HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n")
@@ -114,7 +114,7 @@ def test_connections_survive_a_move_to_a_node_with_time_wait_entries_for_their_p
     with contextlib.ExitStack() as stack:
         with drained(lab, services):
             time.sleep(3)
-            streams = stack.enter_context(Streams(services.layer2, 50, first_port=20000))
+            streams = stack.enter_context(Streams(services.layer2, 50, first_port=29000))
         time.sleep(3)
         assert streams.broken() == {}
 
