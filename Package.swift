@@ -633,9 +633,9 @@ let groups: [[Target]] = [
 
 let targets = part(of: groups.flatMap { $0 })
 
-// These settings apply only to the build of `hack/lib/build-debug`.
-if Context.environment["METALLB_OPTIMIZE_SIMULATIONS"] != nil {
-  // Without specialized generics, the simulations spend most of their time in the Swift runtime. Assertions stay on.
+// Without specialized generics, the simulations spend most of their time in the Swift runtime. Optimizing them takes longer than
+// it saves, unless they run every seed. Assertions stay on.
+if Context.environment["METALLB_TEST_ALL"] == "1" {
   let simulated: Set = [
     "Membership", "MembershipTests", "SpeakerSimulation", "Announcement", "IPAllocation",
     "IPAllocationTests", "ServiceAssignment", "NetworkAddresses", "SeededRandomness",
