@@ -207,7 +207,7 @@ class LabChanges:
 
     def services(self):
         for _ in range(options.rounds):
-            self.meter = Meter(self.find_processes(), rest_seconds=3)
+            self.meter = Meter(self.find_processes(), rest_seconds=6)
             yield "One second at rest", self.meter.rest
             creations = []
             for case in filter(is_selected, CASES):
@@ -218,7 +218,7 @@ class LabChanges:
                 yield "Mean of all new Services", mean(creations)
 
     def others(self):
-        self.meter = Meter(self.find_processes(), rest_seconds=3)
+        self.meter = Meter(self.find_processes(), rest_seconds=6)
         for number in range(options.rounds):
             changes = self.other_changes(f"{number}")
             for title in filter(is_selected, changes):
@@ -320,7 +320,7 @@ def measure_size(network, size, path, rounds):
         wait_until(lambda: all(find_owners([service_address(size - 1)], 0.2).values()), "the speaker announces")
         network.wait_for_statuses(speaker, "ServiceL2Status", size, timeout=300)
         time.sleep(max(0, start + STARTUP_SECONDS - 3 - time.monotonic()))
-        meter = Meter(pids, rest_seconds=3)
+        meter = Meter(pids, rest_seconds=6)
         service_lifetime()  # The first change runs code for the first time.
         for group in list(filter(is_selected, groups)) * rounds:
             for change, costs in repeat(groups[group]).items():
