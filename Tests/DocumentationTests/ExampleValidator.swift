@@ -86,7 +86,8 @@ struct ExampleValidator: Sendable {
       let recorder = WarningRecorder()
       let operatorHandlers = OperatorWebhooks(client: client, environment: environment).handlers
       let controllerHandlers = ConfigurationWebhooks(
-        client: client, options: ControllerOptions(namespace: namespace)
+        client: client, options: ControllerOptions(namespace: namespace),
+        uncachedReadTimeout: .seconds(60)
       ).handlers
       try await withRegisteredWebhooks(
         .operator, recorder.wrap(operatorHandlers), in: cluster, namespaces: namespaces

@@ -41,8 +41,7 @@ package struct ServiceExplanation: Sendable {
     addresses = address.addresses
     poolOutcomes = address.poolOutcomes
     var checker = ServiceChecker(
-      service: service, cluster: cluster, announcements: AnnouncementModel(cluster),
-      addressChecker: address, probeReport: probeReport,
+      service: service, cluster: cluster, addressChecker: address, probeReport: probeReport,
       commands: commands)
     checks = checker.run()
     nodeOutcomes = checker.nodeOutcomes
@@ -56,8 +55,7 @@ package struct ServiceExplanation: Sendable {
     _ service: ServiceObjects, in cluster: ClusterSnapshot, _ address: AddressChecker
   ) -> Bool {
     let checker = ServiceChecker(
-      service: service, cluster: cluster, announcements: AnnouncementModel(cluster),
-      addressChecker: address, probeReport: .none,
+      service: service, cluster: cluster, addressChecker: address, probeReport: .none,
       commands: CommandBuilder())
     return checker.nodeIndependentChecks().contains { $0.state == .failed }
   }

@@ -14,9 +14,8 @@ import Timekeeping
 /// object that the same `kubectl apply` has just stored. That takes at most five requests. All other kinds come from
 /// informers, and are left out if they are unavailable.
 struct AdmissionReader: Sendable {
-  /// How long to wait for a kind that is not cached. The API server waits three seconds for most creations.
-  private static let timeout = Duration.seconds(2)
-
+  /// How long to wait for a kind that is not cached.
+  private let timeout: Duration
   private let client: APIClient
   private let options: ControllerOptions
   private let cluster: ClusterAddressInformers
@@ -31,7 +30,7 @@ struct AdmissionReader: Sendable {
   private let namespaces: Informer<Namespace>
   private let services: Informer<Service>
 
-  init(client: APIClient, options: ControllerOptions, logger: Logger) {
+  init(client: APIClient, options: ControllerOptions, timeout: Duration, logger: Logger) {
     func informer<R>(named name: String? = nil) -> Informer<R> {
       Informer(
         client: client, namespace: options.namespace,
@@ -39,6 +38,7 @@ struct AdmissionReader: Sendable {
     }
     self.client = client.withTimeout(ConfigurationWebhooks.requestTimeout)
     self.options = options
+    self.timeout = timeout
     cluster = ClusterAddressInformers(
       client: client, options: options, time: .system, logger: logger)
     addressPools = informer()
@@ -138,7 +138,7 @@ struct AdmissionReader: Sendable {
 
   /// Returns `nil` if the Services or the Namespaces are unavailable.
   func tenants() async -> Tenants? {
-    async let allServices = self.services.objects(readingWithin: Self.timeout)
+    async let allServices = self.services.objects(readingWithin: timeout)
     async let allNamespaces = cached(self.namespaces)
     let metalLB = await cached(metalLBs)?.first
     guard let services = await allServices, let namespaces = await allNamespaces else { return nil }
@@ -149,7 +149,7 @@ struct AdmissionReader: Sendable {
 
   /// Returns the objects in the order of a list response, so that messages are stable.
   private func cached<R>(_ informer: Informer<R>) async -> [R]? {
-    await informer.objects(readingWithin: Self.timeout)?
+    await informer.objects(readingWithin: timeout)?
       .sorted { $0.namespacedName < $1.namespacedName }
   }
 }

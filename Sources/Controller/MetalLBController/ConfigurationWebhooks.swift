@@ -22,12 +22,16 @@ package struct ConfigurationWebhooks: Sendable {
   let options: ControllerOptions
   let reader: AdmissionReader
 
+  /// - Parameter uncachedReadTimeout: How long to wait for a kind whose informer has not synced. The API server waits
+  ///   three seconds for most creations.
   package init(
-    client: APIClient, options: ControllerOptions, logger: Logger = Logger(label: "webhooks")
+    client: APIClient, options: ControllerOptions, uncachedReadTimeout: Duration = .seconds(2),
+    logger: Logger = Logger(label: "webhooks")
   ) {
     self.client = client.withTimeout(Self.requestTimeout)
     self.options = options
-    reader = AdmissionReader(client: client, options: options, logger: logger)
+    reader = AdmissionReader(
+      client: client, options: options, timeout: uncachedReadTimeout, logger: logger)
   }
 
   /// The informers to run alongside the handlers. Until they have synced, the handlers send more requests.

@@ -25,6 +25,8 @@ package import NetworkAddresses
 /// ```
 package struct KubeProxySyncGate: Sendable {
   package static let timeout = Duration.seconds(2)
+  /// The time that kube-proxy has to serve one page.
+  package static let pageTimeout = Duration.milliseconds(250)
   /// The interval at which kube-proxy is polled while a sync may be in progress.
   static let pollInterval = Duration.milliseconds(50)
   /// The allowed skew between two processes that receive the same watch event.
@@ -36,6 +38,11 @@ package struct KubeProxySyncGate: Sendable {
   private static let creationWindow = Duration.milliseconds(500)
   /// The time after which a node without kube-proxy looks for it again.
   static let absenceLifetime = Duration.seconds(300)
+  /// The time for which kube-proxy counts as absent after each of the first timeouts, if it has never responded. It may
+  /// be busy, so the first two are retried. A firewall may also drop all requests, so the later ones end the wait.
+  private static let absenceBackoff: [Duration] = [
+    .zero, .zero, .seconds(5), .seconds(20), .seconds(80),
+  ]
 
   private struct Wait {
     var addresses: Set<IPAddress>
@@ -65,8 +72,11 @@ package struct KubeProxySyncGate: Sendable {
   /// The Unix epoch on the monotonic clock, or nil if kube-proxy has never responded.
   private var epoch: ContinuousClock.Instant?
   private var absenceExpiry: ContinuousClock.Instant?
+  private var remainingBackoff = KubeProxySyncGate.absenceBackoff[...]
   /// The page that is being read.
   private var requestedPage: KubeProxySyncStatus.Page?
+  /// The time from which a failure of that request counts as a timeout.
+  private var requestDeadline: ContinuousClock.Instant?
   private var plannedRequestTime: ContinuousClock.Instant?
 
   package init(node: String) {
@@ -132,43 +142,57 @@ package struct KubeProxySyncGate: Sendable {
       plannedRequestTime = now
     }
     waits[info.key] = wait
+    history.needsPause = true
   }
 
   // MARK: Requests
 
-  /// Returns the page to read, or nil if no request is due. Pass the result to ``handle(_:now:wallTime:)``.
-  package mutating func beginRequest(now: ContinuousClock.Instant) -> KubeProxySyncStatus.Page? {
+  /// Returns what to read, or nil if no request is due. Pass the result to ``handle(_:now:wallTime:)``.
+  package mutating func beginRequest(now: ContinuousClock.Instant) -> KubeProxySyncStatus.Request? {
     guard let nextRequestTime, nextRequestTime <= now else { return nil }
-    requestedPage = waits.values.contains(where: needsMetrics) ? .metrics : .health
-    return requestedPage
+    let isHealthEnough = history.mayHaveHealthTimes && !waits.values.contains(where: needsMetrics)
+    let page: KubeProxySyncStatus.Page = isHealthEnough ? .health : .metrics
+    requestedPage = page
+    requestDeadline = now + Self.pageTimeout
+    return KubeProxySyncStatus.Request(page: page, includesPause: history.needsPause)
   }
 
   /// Handles a report from kube-proxy.
   ///
   /// - Parameter status: Nil if kube-proxy did not respond. If it has never responded, it is assumed to have been
-  ///   replaced by another implementation, and no address is delayed.
+  ///   replaced by another implementation, and no address is delayed. A timeout has to recur to have that effect.
   /// - Returns: The Services whose wait is over.
   package mutating func handle(
     _ status: KubeProxySyncStatus?, now: ContinuousClock.Instant, wallTime: Duration
   ) -> [NamespacedName] {
-    defer { requestedPage = nil }
+    defer {
+      requestedPage = nil
+      requestDeadline = nil
+    }
     if let status {
       epoch = now - wallTime
       history.record(status)
     }
-    let isAbsent = epoch == nil
-    absenceExpiry = isAbsent ? now + Self.absenceLifetime : nil
+    let absence = epoch == nil ? takeAbsenceDuration(now: now) : .zero
+    let isAbsent = absence > .zero
+    absenceExpiry = isAbsent ? now + absence : nil
     var finished: [NamespacedName] = []
     for (key, var wait) in waits {
       if let status { update(&wait, with: status, now: now, wallTime: wallTime) }
       let hasTimedOut = now - wait.start >= Self.timeout
-      if hasTimedOut { history.pause = nil }
+      if hasTimedOut { history.forgetPause() }
       let isOver = isAbsent || hasTimedOut || wait.families.isEmpty
       if isOver { finished.append(key) }
       waits[key] = isOver ? nil : wait
     }
     plannedRequestTime = waits.map { requestTime(for: $0.value, now: now) }.min()
     return finished.sorted()
+  }
+
+  /// Returns the time for which kube-proxy counts as absent after the request that has just failed.
+  private mutating func takeAbsenceDuration(now: ContinuousClock.Instant) -> Duration {
+    guard let requestDeadline, now >= requestDeadline else { return Self.absenceLifetime }
+    return remainingBackoff.popFirst() ?? Self.absenceLifetime
   }
 
   private func update(

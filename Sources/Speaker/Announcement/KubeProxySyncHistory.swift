@@ -12,13 +12,27 @@ struct KubeProxySyncHistory: Sendable {
   private static let endTolerance = Duration.milliseconds(50)
 
   private(set) var lastSyncs: [AddressFamily: Sync] = [:]
-  /// See ``KubeProxySyncStatus/pause``. Reset it to nil when it may be out of date.
-  var pause: Duration?
+  /// See ``KubeProxySyncStatus/pause``.
+  private(set) var pause: Duration?
+  /// Whether the pause should be read along with the next metrics page.
+  var needsPause = true
   private var lastMetrics: KubeProxySyncStatus?
 
+  var mayHaveHealthTimes: Bool { lastMetrics?.mayHaveHealthTimes ?? true }
+
+  /// Discards a pause that may be out of date.
+  mutating func forgetPause() {
+    guard pause != nil else { return }
+    pause = nil
+    needsPause = true
+  }
+
   mutating func record(_ status: KubeProxySyncStatus) {
-    if status.page == .metrics {
-      pause = status.pause.flatMap { $0 > Self.endTolerance ? $0 : nil }
+    if let reported = status.pause {
+      pause = reported > Self.endTolerance ? reported : nil
+      needsPause = false
+    } else if status.page == .metrics, !status.pausesBetweenSyncs {
+      forgetPause()
     }
     for (family, report) in status.statusByFamily {
       guard let end = report.lastSyncTime else { continue }
@@ -47,7 +61,7 @@ struct KubeProxySyncHistory: Sendable {
     if mayBeSameSync { return previous.earliestStart }
     if let pause, gap >= pause { return previous.end + pause }
     // kube-proxy may have restarted with other settings.
-    pause = nil
+    forgetPause()
     return .zero
   }
 

@@ -21,6 +21,14 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
     case health
   }
 
+  /// What to read from kube-proxy.
+  package struct Request: Sendable, Hashable {
+    /// The page to try first.
+    package var page: Page
+    /// Whether to read `/configz` along with a metrics page.
+    package var includesPause: Bool
+  }
+
   /// The sync state of one address family. Times are relative to the Unix epoch.
   package struct FamilyStatus: Sendable, Hashable {
     /// The time at which the last change was queued, or nil if only `/healthz` is available.
@@ -43,6 +51,8 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
   package private(set) var statusByFamily: [AddressFamily: FamilyStatus] = [:]
   /// Whether kube-proxy pauses after every sync, as it does since 1.34. Earlier releases allow a burst of syncs.
   package private(set) var pausesBetweenSyncs = false
+  /// False if the release is known to be older than 1.34, so that `/healthz` is of no use.
+  private(set) var mayHaveHealthTimes = true
   /// The shortest time from the end of a sync to the start of the next one, or nil if it is unknown.
   package private(set) var pause: Duration?
 
@@ -64,6 +74,7 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
       } else if line.starts(with: buildInfo) {
         let minor = Self.label("minor", in: line).flatMap { Int($0.prefix(while: \.isNumber)) }
         pausesBetweenSyncs = (minor ?? 0) >= 34
+        mayHaveHealthTimes = minor == nil || pausesBetweenSyncs
       }
     }
     guard !statusByFamily.isEmpty else { return nil }

@@ -18,7 +18,7 @@ actor CoreReconciler: Reconciler {
     case nodes, speakerPods, members, timer
     /// Handle the inputs that were passed to ``SpeakerCore/submit(_:)``.
     case submittedInputs
-    case proxyStatus(KubeProxySyncStatus.Page)
+    case proxyStatus(KubeProxySyncStatus.Request)
   }
 
   /// The priority of everything but Services, so that a backlog of Services does not delay a failover.
@@ -128,8 +128,8 @@ actor CoreReconciler: Reconciler {
     case .members: updateMembers()
     case .timer: handle(.timer)
     case .submittedInputs: handleSubmittedInputs()
-    case .proxyStatus(let page):
-      let status = await fetchProxyStatus(page)
+    case .proxyStatus(let request):
+      let status = await fetchProxyStatus(request)
       handle(.proxyStatus(status, wallTime: .microseconds(time.wallClock.microseconds)))
     }
     return .done
@@ -185,7 +185,7 @@ actor CoreReconciler: Reconciler {
       if isConfigurationComplete { bgp?.completeInitialRoutes() }
     case .publish(let metadata): gossip.setMetadata(metadata)
     case .setFailureDetection(let detection): gossip.setFailureDetection(detection)
-    case .readProxyStatus(let page): queue.add(.proxyStatus(page), priority: Self.urgent)
+    case .readProxyStatus(let request): queue.add(.proxyStatus(request), priority: Self.urgent)
     case .wake(let deadline):
       queue.add(.timer, after: max(.zero, deadline - time.now), priority: Self.urgent)
     case .nodesChanged(let affectsCandidates): publishNodes(affectsCandidates: affectsCandidates)

@@ -5,9 +5,9 @@ import NIOHTTP1
 
 /// A client for kube-proxy's HTTP endpoints on this node.
 struct KubeProxyClient: Sendable {
-  typealias StatusReader = @Sendable (KubeProxySyncStatus.Page) async -> KubeProxySyncStatus?
+  typealias StatusReader = @Sendable (KubeProxySyncStatus.Request) async -> KubeProxySyncStatus?
 
-  static let timeout = TimeAmount.milliseconds(250)
+  static let timeout = TimeAmount(KubeProxySyncGate.pageTimeout)
   private static let maximumBodySize = 4 << 20
   /// A dedicated client that does not retry. The shared client retries a refused connection until the timeout, which
   /// would delay new addresses on every node without kube-proxy.
@@ -22,12 +22,12 @@ struct KubeProxyClient: Sendable {
   private let healthURL = "http://127.0.0.1:10256/healthz"
 
   /// Returns kube-proxy's sync state from the preferred page or else from the other one, or nil if neither has it.
-  @Sendable func fetchSyncStatus(preferring page: KubeProxySyncStatus.Page) async
+  @Sendable func fetchSyncStatus(_ request: KubeProxySyncStatus.Request) async
     -> KubeProxySyncStatus?
   {
-    if page == .health, let status = await fetchHealth() { return status }
-    if let status = await fetchMetrics() { return status }
-    return page == .health ? nil : await fetchHealth()
+    if request.page == .health, let status = await fetchHealth() { return status }
+    if let status = await fetchMetrics(includingPause: request.includesPause) { return status }
+    return request.page == .health ? nil : await fetchHealth()
   }
 
   private func fetchHealth() async -> KubeProxySyncStatus? {
@@ -36,12 +36,14 @@ struct KubeProxyClient: Sendable {
     }
   }
 
-  private func fetchMetrics() async -> KubeProxySyncStatus? {
+  private func fetchMetrics(includingPause: Bool) async -> KubeProxySyncStatus? {
     for origin in metricsOrigins {
       guard let page = await Self.get(origin + "/metrics"),
         var status = KubeProxySyncStatus(metrics: page)
       else { continue }
-      if status.pausesBetweenSyncs, let settings = await Self.get(origin + "/configz") {
+      if includingPause, status.pausesBetweenSyncs,
+        let settings = await Self.get(origin + "/configz")
+      {
         status.setPause(fromConfiguration: String(decoding: settings, as: UTF8.self))
       }
       return status

@@ -22,7 +22,7 @@ import WebhookTesting
   ) async throws {
     try await withHarness(isExclusive: registersConversion) { harness in
       let options = harness.options { $0.bgpType = bgpType }
-      let webhooks = ConfigurationWebhooks(client: harness.client, options: options)
+      let webhooks = harness.webhooks(options)
       try await withRegisteredWebhooks(
         .controller, webhooks.handlers, in: harness.cluster, namespaces: namespaces,
         converts: registersConversion
@@ -199,8 +199,7 @@ import WebhookTesting
           "\(invalidCase.testDescription): \(error?.message ?? "")")
       }
       // The webhook also rejects objects that our CRD schema would already reject.
-      let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())
-        .handlers
+      let handlers = harness.webhooks().handlers
       guard
         case .admission(let validate) = handlers[ValidatingWebhookDescriptor.bgpAdvertisement.path]
       else { return }
@@ -233,7 +232,7 @@ import WebhookTesting
     try await withHarness { harness in
       let elsewhere = harness.cluster.uniqueName("elsewhere")
       _ = try await harness.client.create(Namespace(metadata: ObjectMeta(name: elsewhere)))
-      let webhooks = ConfigurationWebhooks(client: harness.client, options: harness.options())
+      let webhooks = harness.webhooks()
       try await withRegisteredWebhooks(
         .controller, webhooks.handlers, in: harness.cluster, namespaces: [elsewhere]
       ) {
@@ -326,10 +325,8 @@ import WebhookTesting
 
   @Test func `A BFD profile can be deleted after the webhook loses its permissions`() async throws {
     try await withHarness { harness in
-      let handlers = ConfigurationWebhooks(
-        client: try await harness.cluster.createAccount("uninstalled", []),
-        options: harness.options()
-      ).handlers
+      let account = try await harness.cluster.createAccount("uninstalled", [])
+      let handlers = harness.webhooks(as: account).handlers
       guard
         case .admission(let validate)? = handlers[
           ValidatingWebhookDescriptor.bfdProfileDeletion.path]
@@ -357,7 +354,7 @@ import WebhookTesting
       _ = try await harness.client.create(
         MetalLB(metadata: ObjectMeta(name: "metallb", namespace: namespace), spec: spec))
       try await Self.create(.ipAddressPool, "dmz", ["addresses": ["10.50.0.200/32"]], in: harness)
-      let webhooks = ConfigurationWebhooks(client: harness.client, options: harness.options())
+      let webhooks = harness.webhooks()
       guard case .admission(let validate) = try #require(webhooks.handlers[kind.path]) else {
         Issue.record("no admission handler")
         return
@@ -379,8 +376,7 @@ import WebhookTesting
   @Test func `A dangling reference causes a warning on an update but not on creation`() async throws
   {
     try await withHarness { harness in
-      let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())
-        .handlers
+      let handlers = harness.webhooks().handlers
       func review(
         _ kind: ValidatingWebhookDescriptor, _ spec: JSONValue
       ) async throws -> AdmissionResponse {
@@ -417,8 +413,7 @@ import WebhookTesting
       var service = try await harness.createService("web")
       service.status = .init(loadBalancer: .init(ingress: [.init(ip: "203.0.113.9")]))
       _ = try await harness.client.updateStatus(service)
-      let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())
-        .handlers
+      let handlers = harness.webhooks().handlers
       guard
         case .admission(let validate) = try #require(
           handlers[ValidatingWebhookDescriptor.ipAddressPool.path])
@@ -450,8 +445,7 @@ import WebhookTesting
     in harness: ControllerHarness
   ) async throws -> AdmissionResponse {
     let namespace = harness.cluster.namespace
-    let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())
-      .handlers
+    let handlers = harness.webhooks().handlers
     guard case .admission(let validate)? = handlers[kind.path] else { return .denied("no handler") }
     let old = try await harness.client.get(kind.resource, name, namespace: namespace)
     // For a collection delete, the API server sends each request without a name.
@@ -500,8 +494,7 @@ import WebhookTesting
   @Test func `A new AddressPool gets the same warnings as an IPAddressPool`() async throws {
     try await withHarness { harness in
       let namespace = harness.cluster.namespace
-      let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())
-        .handlers
+      let handlers = harness.webhooks().handlers
       for kind in [ValidatingWebhookDescriptor.ipAddressPool, .addressPoolPlan] {
         guard case .admission(let validate)? = handlers[kind.path] else {
           Issue.record("no handler for \(kind.path)")
@@ -554,7 +547,7 @@ import WebhookTesting
         -> ConfigurationSources.Backend
       {
         let options = harness.options(change)
-        return try await ConfigurationWebhooks(client: harness.client, options: options)
+        return try await harness.webhooks(options)
           .reader.sources(beforeChangeTo: BGPPeer.resource)
           .backend
       }

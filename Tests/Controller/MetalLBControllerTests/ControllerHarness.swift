@@ -27,6 +27,14 @@ struct ControllerHarness: Sendable {
     return options
   }
 
+  /// Returns webhooks whose warnings do not depend on how fast the API server responds.
+  func webhooks(_ options: ControllerOptions? = nil, as user: APIClient? = nil)
+    -> ConfigurationWebhooks
+  {
+    ConfigurationWebhooks(
+      client: user ?? client, options: options ?? self.options(), uncachedReadTimeout: .seconds(60))
+  }
+
   /// Runs a controller while `body` runs, then shuts it down gracefully.
   func withController<Result: Sendable>(
     _ options: ControllerOptions? = nil, as user: APIClient? = nil,

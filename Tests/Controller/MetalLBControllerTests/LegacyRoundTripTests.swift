@@ -122,7 +122,7 @@ import WebhookTesting
     _ body: (ControllerHarness) async throws -> Void
   ) async throws {
     try await withHarness { harness in
-      let webhooks = ConfigurationWebhooks(client: harness.client, options: harness.options())
+      let webhooks = harness.webhooks()
       try await withRegisteredWebhooks(.controller, webhooks.handlers, in: harness.cluster) {
         try await body(harness)
       }
@@ -223,7 +223,7 @@ import WebhookTesting
       try await createConfigMap(harness)
       let kind = ValidatingWebhookDescriptor.ipAddressPool
       let namespace = harness.cluster.namespace
-      let webhooks = ConfigurationWebhooks(client: harness.client, options: harness.options())
+      let webhooks = harness.webhooks()
       guard case .admission(let validate)? = webhooks.handlers[kind.path] else { return }
       let response = await validate(
         AdmissionRequest(

@@ -43,14 +43,16 @@ private struct FakeKubeProxy {
     syncs.append(Sync(start: start, end: start + length))
   }
 
-  func status(preferring page: KubeProxySyncStatus.Page, now: Duration) -> KubeProxySyncStatus? {
+  func status(preferring page: KubeProxySyncStatus.Page, includingPause: Bool = true, now: Duration)
+    -> KubeProxySyncStatus?
+  {
     if page == .health, pacing != .tokenBucket {
       let end = Self.wallClockStart + (syncs.last { $0.end <= now }?.end ?? .zero)
       let time = Timestamp(microseconds: 0).advanced(by: end).rfc3339Micro
       return KubeProxySyncStatus(health: #"{"status":{"IPv4":{"lastUpdated":"\#(time)"}}}"#)
     }
     var status = KubeProxySyncStatus(metrics: metricsPage(now: now))
-    if status?.pausesBetweenSyncs == true {
+    if includingPause, status?.pausesBetweenSyncs == true {
       let period = pacing == .unlimited ? "0s" : "1s"
       status?.setPause(
         fromConfiguration: #"{"kubeproxy.config.k8s.io":{"MinSyncPeriod":"\#(period)"}}"#)
@@ -131,23 +133,28 @@ private struct FakeKubeProxy {
     return gate
   }
 
-  /// Starts a wait, and answers its requests. Returns the pages that were read, and the time at which it ended.
+  /// Starts a wait, and answers its requests. Returns the pages read, the requests, and the time of its end.
   private static func wait(
     _ gate: inout KubeProxySyncGate, for snapshot: ServiceSnapshot, _ proxy: FakeKubeProxy,
     creationTime: Duration? = nil, at time: Duration = .seconds(3)
-  ) throws -> (pages: [KubeProxySyncStatus.Page], end: Duration) {
+  ) throws -> (
+    pages: [KubeProxySyncStatus.Page], requests: [KubeProxySyncStatus.Request], end: Duration
+  ) {
     if let creationTime { gate.recordCreation(of: snapshot.key, now: start + creationTime) }
     #expect(delayedAddresses(&gate, snapshot, at: time) == Set(snapshot.info?.addresses ?? []))
     var pages: [KubeProxySyncStatus.Page] = []
+    var requests: [KubeProxySyncStatus.Request] = []
     var now = time
-    while let next = gate.nextRequestTime, let page = gate.beginRequest(now: next) {
+    while let next = gate.nextRequestTime, let request = gate.beginRequest(now: next) {
       now = next - start + .milliseconds(1)
-      let status = try #require(proxy.status(preferring: page, now: now))
+      let status = try #require(
+        proxy.status(preferring: request.page, includingPause: request.includesPause, now: now))
+      requests.append(request)
       pages.append(status.page)
       _ = handleReport(&gate, status, at: now)
     }
     #expect(delayedAddresses(&gate, snapshot, at: now).isEmpty)
-    return (pages, now)
+    return (pages, requests, now)
   }
 
   @Test(arguments: 0..<400 as Range<UInt64>)
@@ -288,6 +295,73 @@ private struct FakeKubeProxy {
     #expect(Self.handleReport(&gate, nil, at: .seconds(4)) == [web.key])
   }
 
+  /// Lets the next request fail after `duration`, and returns the time of the failure.
+  private static func failRequest(_ gate: inout KubeProxySyncGate, after duration: Duration) throws
+    -> Duration
+  {
+    let next = try #require(gate.nextRequestTime)
+    _ = gate.beginRequest(now: next)
+    let now = next - start + duration
+    _ = handleReport(&gate, nil, at: now)
+    return now
+  }
+
+  @Test(arguments: [false, true])
+  func `A first request is repeated after a timeout, but not after a refusal`(isTimeout: Bool)
+    throws
+  {
+    var gate = KubeProxySyncGate(node: "node1")
+    _ = Self.delayedAddresses(&gate, Self.snapshot(["192.0.2.1"], hasUDP: false))
+    let now = try Self.failRequest(
+      &gate, after: isTimeout ? KubeProxySyncGate.pageTimeout : .milliseconds(1))
+    for address in ["192.0.2.1", "192.0.2.2"] {
+      let delayed = Self.delayedAddresses(&gate, Self.snapshot([address], hasUDP: false), at: now)
+      #expect(delayed.isEmpty != isTimeout)
+    }
+  }
+
+  @Test func `A firewall that drops all requests delays ever fewer Services`() throws {
+    var gate = KubeProxySyncGate(node: "node1")
+    var requestsBySecond: [Int: Int] = [:]
+    for second in stride(from: 0, to: 800, by: 5) {
+      let web = Self.snapshot(["192.0.2.\(second / 5 + 1)"], hasUDP: false)
+      _ = Self.delayedAddresses(&gate, web, at: .seconds(second))
+      while gate.nextRequestTime != nil {
+        _ = try Self.failRequest(&gate, after: KubeProxySyncGate.pageTimeout * 3)
+        requestsBySecond[second, default: 0] += 1
+      }
+    }
+    #expect(requestsBySecond == [0: 3, 10: 1, 35: 1, 120: 1, 425: 1, 730: 1])
+  }
+
+  @Test func `The pause is read once for each wait`() throws {
+    for pacing in [FakeKubeProxy.Pacing.pause, .unlimited] {
+      var proxy = FakeKubeProxy(pacing)
+      var gate = Self.gate(knowing: proxy)
+      proxy.recordChange(at: .seconds(3), syncDuration: .milliseconds(300))
+      let wait = try Self.wait(&gate, for: Self.snapshot(["192.0.2.1"]), proxy)
+      #expect(wait.pages.filter { $0 == .metrics }.count > 1)
+      #expect(wait.requests.filter(\.includesPause).count == 1)
+    }
+  }
+
+  @Test func `A health page without times is not requested again until an upgrade`() throws {
+    var proxy = FakeKubeProxy()
+    var gate = KubeProxySyncGate(node: "node1")
+    let steps: [(pacing: FakeKubeProxy.Pacing, pages: [KubeProxySyncStatus.Page])] = [
+      (.tokenBucket, [.health, .metrics]), (.tokenBucket, [.metrics, .metrics]),
+      (.pause, [.metrics, .health]),
+    ]
+    for (index, step) in steps.enumerated() {
+      let time = Duration.seconds(10 * index)
+      proxy.pacing = step.pacing
+      proxy.recordChange(at: time)
+      let web = Self.snapshot(["192.0.2.\(index + 1)"], hasUDP: false)
+      let wait = try Self.wait(&gate, for: web, proxy, at: time)
+      #expect(wait.requests.map(\.page) == step.pages)
+    }
+  }
+
   @Test func `Only new addresses are delayed`() {
     var gate = KubeProxySyncGate(node: "node1")
     // Addresses that predate this process already have rules, as do addresses that another node announced until now.
@@ -337,7 +411,7 @@ private struct FakeKubeProxy {
     let event = Duration.microseconds(time.microseconds) - .milliseconds(60)
     _ = gate.pendingAddresses(of: web, isPreexisting: false, now: Self.start)
     let now = Self.start + .milliseconds(60)
-    #expect(gate.beginRequest(now: now) == .metrics)
+    #expect(gate.beginRequest(now: now)?.page == .metrics)
     #expect(gate.handle(report, now: now, wallTime: event + .milliseconds(60)) == [web.key])
   }
 

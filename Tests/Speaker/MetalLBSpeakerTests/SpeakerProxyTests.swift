@@ -19,7 +19,7 @@ private final class SlowKubeProxy: Sendable {
 
   func catchUp() { catchUpTime.withLock { $0 = TimeSource.systemTime() } }
 
-  @Sendable func fetchSyncStatus(_: KubeProxySyncStatus.Page) async -> KubeProxySyncStatus? {
+  @Sendable func fetchSyncStatus(_: KubeProxySyncStatus.Request) async -> KubeProxySyncStatus? {
     let now = TimeSource.systemTime()
     let caughtUp = catchUpTime.withLock(\.self)
     let page = [

@@ -61,7 +61,9 @@ extension ServiceChecker {
       headline: text)
   }
 
-  private func unresponsiveSpeakerCheck(_ symptoms: [FindingReason], lacksReply: Bool) -> Finding? {
+  private mutating func unresponsiveSpeakerCheck(_ symptoms: [FindingReason], lacksReply: Bool)
+    -> Finding?
+  {
     let nodes = probeReport.unresponsiveNodes.sorted()
     guard let first = nodes.first else { return nil }
     let text = "the speaker on \(nodes.formattedList()) does not respond"

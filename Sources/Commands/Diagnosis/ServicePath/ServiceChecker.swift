@@ -7,10 +7,11 @@ import NetworkAddresses
 struct ServiceChecker {
   let service: ServiceObjects
   let cluster: ClusterSnapshot
-  let announcements: AnnouncementModel
   let addressChecker: AddressChecker
   let probeReport: ProbeReport
   let commands: CommandBuilder
+  /// Indexes the whole cluster, which ``nodeIndependentChecks()`` does not need.
+  lazy var announcements = AnnouncementModel(cluster)
   var nodeOutcomes: [(name: String, outcome: String)] = []
   var sessions: [SessionReport.Session] = []
   var isConverging = false

@@ -98,8 +98,8 @@ package struct SpeakerStateMachine: Sendable {
     case setFailureDetection(FailureDetection)
     /// Send a probe, and reply with ``Input/probeResult(_:_:)``.
     indirect case probe(Probe)
-    /// Read kube-proxy's state, preferably from this page, and reply with ``Input/proxyStatus(_:wallTime:)``.
-    case readProxyStatus(KubeProxySyncStatus.Page)
+    /// Read kube-proxy's state, and reply with ``Input/proxyStatus(_:wallTime:)``.
+    case readProxyStatus(KubeProxySyncStatus.Request)
     case wake(at: ContinuousClock.Instant)
     /// The state of some nodes has changed. If that affects the candidates, all Services have been reconciled.
     case nodesChanged(affectsCandidates: Bool)
@@ -349,7 +349,7 @@ package struct SpeakerStateMachine: Sendable {
       hasCompletedRoutes = true
       effects.append(.completeInitialRoutes)
     }
-    if let page = syncGate.beginRequest(now: now) { effects.append(.readProxyStatus(page)) }
+    if let request = syncGate.beginRequest(now: now) { effects.append(.readProxyStatus(request)) }
     if let time = syncGate.nextRequestTime { setTimer(.proxy, at: time) }
     effects += prober.takeDueProbes(now: now).map(Effect.probe)
     if let deadline = prober.nextDeadline { setTimer(.probes, at: deadline) }
