@@ -27,9 +27,12 @@ package struct PluginCommand: AsyncParsableCommand {
 
   package static let configuration = CommandConfiguration(
     commandName: "kubectl metallb",
-    abstract: "Inspect, troubleshoot and install MetalLB.",
+    abstract: "Install, inspect and troubleshoot MetalLB.",
     discussion: """
       Examples:
+        # Install MetalLB with a pool of addresses
+        kubectl metallb install --addresses 192.0.2.240-192.0.2.250
+
         # Check the health of the installation
         kubectl metallb status
 

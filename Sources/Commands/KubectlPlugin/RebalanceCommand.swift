@@ -8,9 +8,9 @@ package struct RebalanceCommand: AsyncParsableCommand {
     commandName: "rebalance",
     abstract: "Redistribute layer 2 addresses evenly across nodes.",
     discussion: """
-      Applies to L2Advertisements with Balanced placement, where addresses do not move back automatically when a node \
-      returns. Without --yes, the command only lists the moves. The new node starts announcing an address before the \
-      old node stops, but open connections may break.
+      Applies to L2Advertisements with the experimental Balanced placement, where addresses do not move back \
+      automatically when a node returns. Without --yes, the command only lists the moves. The new node starts \
+      announcing an address before the old node stops, but open connections may break.
 
       Exits with 0 if the addresses are already balanced or the moves were requested, 2 if moves are needed and --yes \
       was not specified, and 1 on error.

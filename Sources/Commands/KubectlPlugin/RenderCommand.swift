@@ -16,9 +16,8 @@ package struct RenderCommand: ParsableCommand {
         kubectl metallb render install | kubectl apply --server-side -f -
       """,
     subcommands: [
-      RenderInstallCommand.self, RenderBundleCommand.self, RenderWorkloadsCommand.self,
-      RenderDashboardCommand.self,
-      RenderLeftoversCommand.self, RenderChartCommand.self, RenderKustomizationCommand.self,
+      RenderInstallCommand.self, RenderWorkloadsCommand.self, RenderDashboardCommand.self,
+      RenderLeftoversCommand.self,
     ])
 
   package init() {}

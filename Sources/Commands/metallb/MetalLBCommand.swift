@@ -12,12 +12,12 @@ struct MetalLBCommand: AsyncParsableCommand {
     commandName: "metallb",
     abstract: "A load balancer for bare-metal Kubernetes clusters.",
     discussion: """
-      This binary contains the MetalLB components (operator, controller and speaker) and the \
-      commands that install, inspect and troubleshoot them.
+      This binary contains the commands that install, inspect and troubleshoot MetalLB, and the \
+      components that run in its Pods (operator, controller and speaker).
 
       Examples:
-        # Print the installation manifest
-        metallb render install
+        # Install MetalLB with a pool of addresses
+        metallb install --addresses 192.0.2.240-192.0.2.250
 
         # Show the health of the installation
         metallb status

@@ -32,7 +32,7 @@ import Testing
 
   @Test(arguments: [
     ("stauts", "Did you mean 'status'?"), ("-n shop explian web", "Did you mean 'explain'?"),
-    ("render chrat", "Did you mean 'chart'?"), ("xyzzy", "Unknown command 'xyzzy'."),
+    ("render instlal", "Did you mean 'install'?"), ("xyzzy", "Unknown command 'xyzzy'."),
     ("status --wach", "Did you mean '--watch'?"),
     ("status --namspace shop", "Did you mean '--namespace'?"),
     ("status -l app=web", "Unknown option '-l'."),
@@ -64,6 +64,22 @@ import Testing
     let outcome = try await MetalLBBinary.run(
       as: "kubectl-metallb", words(line), variables: ["KUBECONFIG": "/nonexistent"])
     #expect(outcome.exitCode == 64 && outcome.errorOutput.contains(message), "\(outcome)")
+  }
+
+  @Test(arguments: [("metallb", "CONTAINER"), ("kubectl-metallb", "OTHER")])
+  func `The help starts with install, and lists the user-facing commands first`(
+    program: String, lastGroup: String
+  ) async throws {
+    let outcome = try await MetalLBBinary.run(as: program, ["--help"])
+    let lines: [String] = outcome.output.split(separator: "\n").map { String($0) }
+    let examples = try #require(lines.firstIndex(of: "Examples:"))
+    let firstExample = lines[examples + 2]
+    #expect(firstExample.contains("metallb install "))
+    let headings = lines.indices.filter { lines[$0].hasSuffix("SUBCOMMANDS:") }
+    let firstCommands = headings.map { lines[$0 + 1] }
+    #expect(firstCommands.first?.hasPrefix("  install ") == true)
+    let lastHeading = try #require(headings.last)
+    #expect(lines[lastHeading].hasPrefix(lastGroup))
   }
 
   /// This test fails if a new version of ArgumentParser changes the layout of the help text.

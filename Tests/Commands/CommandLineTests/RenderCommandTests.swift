@@ -88,19 +88,11 @@ import Testing
     #expect(!outcome.output.contains("ownerReferences"))
   }
 
-  @Test func `The bundle is printed or written to a directory`() async throws {
-    let printed = try await MetalLBBinary.run(["render", "bundle"])
-    #expect(printed.isSuccess)
-    #expect(printed.output.contains("kind: ClusterServiceVersion"))
-    let directory = FileManager.default.temporaryDirectory.appending(
-      path: "metallb-bundle-\(UUID().uuidString)")
-    defer { try? FileManager.default.removeItem(at: directory) }
-    let written = try await MetalLBBinary.run(["render", "bundle", "--output-dir", directory.path])
-    #expect(written.isSuccess && written.output.isEmpty)
-    for file in ["metadata/annotations.yaml", "manifests/metallbs.yaml", "bundle.Dockerfile"] {
-      #expect(
-        FileManager.default.fileExists(atPath: directory.appending(path: file).path), "\(file)")
-    }
+  @Test(arguments: ["bundle", "chart", "kustomization"])
+  func `The generators of the repository's files are not commands`(name: String) async throws {
+    let outcome = try await MetalLBBinary.run(["render", name])
+    #expect(outcome.exitCode == 64)
+    #expect(outcome.errorOutput.contains("Unknown command"), "\(outcome.errorOutput)")
   }
 
   @Test(arguments: [

@@ -4,7 +4,7 @@ import OperatorRendering
 import GoldenFiles
 import Testing
 
-/// Checks that `bundle/` matches the output of `metallb render`.
+/// Checks that `bundle/` matches the rendered manifests, Helm chart and OLM bundles.
 @Suite struct ShippedFilesTests {
   private static let bundleDirectory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../../bundle").standardized
