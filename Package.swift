@@ -168,7 +168,7 @@ let groups: [[Target]] = [
         [
           "ErrorText", "Timekeeping", "KubernetesAPI", "Cryptography", "KubernetesTesting",
           "LabCluster", "ManualTime", asyncHTTPClient, nioCore, nioEmbedded, nioHTTP1, nioHTTP2,
-          nioPosix, nioSSL, logging, "TestEnvironment",
+          nioPosix, nioSSL, logging, "TestEnvironment", "NetworkAddresses",
         ]),
       tests(
         "ControllerRuntime",

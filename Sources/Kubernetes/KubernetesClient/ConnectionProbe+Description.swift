@@ -4,7 +4,6 @@ internal import ErrorText
 internal import KubernetesAPI
 internal import NIOHTTP1
 package import NIOSSL
-internal import NetworkAddresses
 internal import Timekeeping
 
 extension ConnectionProbe {
@@ -88,17 +87,7 @@ extension ConnectionProbe {
   }
 
   private func nameError(_ certificate: NIOSSLCertificate) -> String? {
-    let names = certificate._subjectAlternativeNames().compactMap { name -> String? in
-      switch name.nameType {
-      case .dnsName: String(decoding: name.contents, as: UTF8.self)
-      case .ipAddress: IPAddress(bytes: name.contents)?.description
-      default: nil
-      }
-    }
-    guard !names.contains(serverName) else { return nil }
-    let reason =
-      names.isEmpty
-      ? "it has no subject alternative names" : "it is valid for \(names.joined(separator: ", "))"
-    return "the server's certificate does not match \(serverName): \(reason)"
+    let names = CertificateNames(certificate)
+    return names.matches(serverName) ? nil : names.describeMismatch(with: serverName)
   }
 }

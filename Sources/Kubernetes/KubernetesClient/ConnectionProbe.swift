@@ -45,7 +45,7 @@ package struct ConnectionProbe: Sendable {
 
   package init?(_ configuration: ClientConfiguration) {
     self.init(url: configuration.server)
-    serverName = Transport.serverName(of: host, configuration) ?? host
+    serverName = configuration.tls.serverName ?? host
     proxy = configuration.proxy
   }
 

@@ -6,7 +6,6 @@ internal import NIOHTTP1
 internal import NIOHTTP2
 internal import NIOHTTPCompression
 internal import NIOSSL
-internal import NetworkAddresses
 internal import Synchronization
 internal import Timekeeping
 
@@ -47,19 +46,26 @@ final class ConnectionPool: Sendable {
   fileprivate let httpClient: HTTPClient
   fileprivate let tls: TLSConfiguration?
 
-  fileprivate init(_ options: HTTPClient.Configuration, tls: TLSConfiguration?) {
+  fileprivate init(
+    _ options: HTTPClient.Configuration, tls: TLSConfiguration?, requiredName: String?
+  ) {
     self.tls = tls
     var options = options
     options.tlsConfiguration = tls
+    // NIOSSL verifies the chain, and `ServerNameCheck` verifies the name.
+    if requiredName != nil {
+      options.tlsConfiguration?.certificateVerification = .noHostnameVerification
+    }
     options.http1_1ConnectionDebugInitializer = { [history] channel in
       history.hasConnected.store(true, ordering: .relaxed)
-      return Transport.enableKeepalive(channel).flatMapThrowing {
-        try RequestHeadCoalescer.add(to: channel)
-      }
+      return ServerNameCheck.require(requiredName, on: channel)
+        .flatMap { Transport.enableKeepalive(channel) }
+        .flatMapThrowing { try RequestHeadCoalescer.add(to: channel) }
     }
     options.http2ConnectionDebugInitializer = { [history] channel in
       history.hasConnected.store(true, ordering: .relaxed)
-      return channel.eventLoop.makeCompletedFuture { try ConnectionHealthCheck.add(to: channel) }
+      return ServerNameCheck.require(requiredName, on: channel)
+        .flatMapThrowing { try ConnectionHealthCheck.add(to: channel) }
     }
     httpClient = HTTPClient(
       eventLoopGroup: EventLoopTaskExecutor.shared.loop, configuration: options)
@@ -106,9 +112,9 @@ final class Transport: Sendable {
     options.tracing.tracer = nil
     options.proxy = configuration.proxy?.settings
     if let address = ServerAddress(parsing: configuration.server),
-      let name = Self.serverName(of: address.host, configuration)
+      let name = configuration.tls.serverName
     {
-      // Use this name for SNI and certificate verification, but connect to the server's host.
+      // Use this name for SNI, but connect to the server's host.
       options.dnsOverride = [name: address.host]
       serverURL = address.url(host: name)
       hostHeader = address.authority
@@ -119,13 +125,12 @@ final class Transport: Sendable {
     self.httpClientConfiguration = options
   }
 
-  /// Returns the name to verify in the server's certificate, or `nil` to verify the host of its URL.
-  static func serverName(of host: String, _ configuration: ClientConfiguration) -> String? {
-    if let name = configuration.tls.serverName { return name }
-    // NIOSSL compares a certificate's IP addresses only with the socket's peer, and AsyncHTTPClient has no verification
-    // callback. If the peer is a proxy, verify the name of the API server's Service instead.
-    let isProxiedAddress = configuration.proxy != nil && IPAddress(host) != nil
-    return isProxiedAddress ? "kubernetes.default.svc" : nil
+  /// The name or address that the server's certificate must list, or `nil` if the server is not verified.
+  private var requiredName: String? {
+    guard !configuration.tls.insecureSkipVerify, let target = ConnectionProbe(configuration) else {
+      return nil
+    }
+    return target.usesTLS ? target.serverName : nil
   }
 
   var hasAuthenticationFailed: Bool { authenticationState.withLock { $0.hasFailed } }
@@ -239,7 +244,7 @@ final class Transport: Sendable {
       }
       var options = httpClientConfiguration
       options.httpVersion = mode == .shared ? .automatic : .http1Only
-      let pool = ConnectionPool(options, tls: credentials.tls)
+      let pool = ConnectionPool(options, tls: credentials.tls, requiredName: requiredName)
       pools[mode] = (credentials.tlsGeneration, pool)
       return pool
     }

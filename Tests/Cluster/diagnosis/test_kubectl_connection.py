@@ -49,7 +49,7 @@ issue() { new "$@" -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE; }
 new ca
 new other-ca
 issue jane
-issue server -addext subjectAltName=IP:127.0.0.1,IP:192.0.2.1,DNS:api.test,DNS:kubernetes.default.svc
+issue server -addext subjectAltName=IP:127.0.0.1,IP:192.0.2.1,DNS:api.test
 mkdir roots
 cp ca.crt ca.key roots
 cp ca.crt roots/duplicate.crt
@@ -173,6 +173,7 @@ CASES = [
         for host in ["api.test", "192.0.2.1"]
     ],
     Case("proxy-url to a wrong name", NO_REQUEST, cluster={"server": "https://wrong.test", "proxy-url": "http://@PROXY"}),
+    Case("proxy-url to a wrong address", NO_REQUEST, cluster={"server": "https://192.0.2.2", "proxy-url": "http://@PROXY"}),
     Case("HTTPS_PROXY", "CONNECT", cluster=REMOTE, env={**PROXY, "https_proxy": "http://127.0.0.1:1"}),
     Case("https_proxy without a scheme", "CONNECT", cluster=REMOTE, env={"https_proxy": "@PROXY"}),
     Case("HTTPS_PROXY and a loopback server", DIRECT, env=PROXY),
@@ -288,8 +289,7 @@ def observe(command, case, files):
         seen[kind].add(json.dumps(value))
 
     def record_name(_, name, __):
-        # Behind a proxy, metallb verifies this name instead of an IP address.
-        record("names", None if name == "kubernetes.default.svc" and seen["proxy"] else name)
+        record("names", name)
 
     tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=files / "ca.crt")
     tls.load_cert_chain(files / "server.crt", files / "server.key")

@@ -263,6 +263,7 @@ import Testing
             try await client.getJSON("/version")
           }
           #expect(error?.failure == .connection)
+          #expect(error?.cause is ServerNameError)
         }
       }
     }

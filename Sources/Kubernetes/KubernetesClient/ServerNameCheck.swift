@@ -1,0 +1,43 @@
+internal import ErrorText
+internal import NIOCore
+internal import NIOHTTP2
+internal import NIOSSL
+
+/// The API server's certificate is trusted, but does not list the expected name.
+struct ServerNameError: PlainTextError {
+  var expected: String
+  var names: CertificateNames
+
+  var plainDescription: String {
+    names.describeMismatch(with: expected)
+      + "; use a listed name in the server's URL or in tls-server-name, or add this name to the certificate"
+  }
+}
+
+/// Checks the name in the server's certificate after the TLS handshake, and before a connection gets any request.
+enum ServerNameCheck {
+  private final class FrameDiscarder: ChannelInboundHandler {
+    typealias InboundIn = HTTP2Frame
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {}
+  }
+
+  /// Closes the channel and fails unless the certificate lists the name. Call this on the channel's event loop.
+  ///
+  /// - Parameter name: The expected name, or `nil` to accept any server.
+  static func require(_ name: String?, on channel: any Channel) -> EventLoopFuture<Void> {
+    guard let name else { return channel.eventLoop.makeSucceededVoidFuture() }
+    let pipeline = channel.pipeline.syncOperations
+    let certificate = try? pipeline.nioSSL_peerCertificate()
+    let names = certificate.map { CertificateNames($0) } ?? CertificateNames()
+    if names.matches(name) { return channel.eventLoop.makeSucceededVoidFuture() }
+    // The pool never owns a rejected connection, so the connection must be silent and closed before the attempt ends.
+    if let codec = try? pipeline.handler(type: NIOHTTP2Handler.self) {
+      try? pipeline.addHandler(FrameDiscarder(), position: .after(codec))
+    }
+    channel.close(promise: nil)
+    return channel.closeFuture.flatMapThrowing {
+      throw ServerNameError(expected: name, names: names)
+    }
+  }
+}
