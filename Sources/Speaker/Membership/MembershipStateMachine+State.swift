@@ -151,6 +151,13 @@ extension MembershipStateMachine {
     table[alive.node] = record
     broadcastQueue.add(Message.alive(alive).encoded, about: alive.node)
     failureDetector.handleAlive(record.member, now: context.now)
+    // A member that was cut off has missed any change of this member's metadata, and gossip has stopped repeating it.
+    let isNew = before.incarnation == 0
+    let wasSilent = before.state == .suspect || before.state == .dead && !isNew
+    if wasSilent, failureDetector.isEnabled, phase == .running {
+      let message = Message.alive(localMember.aliveMessage)
+      send([message.encoded], to: alive.address, receiver: record.member, &context)
+    }
     if !before.state.isPresent {
       context.report(.joined(record.member))
     } else if before.state == .suspect || before.metadata != record.member.metadata

@@ -99,6 +99,23 @@ struct NodeFailureDetectorTests {
     #expect(simulation.nodes[0].presentMembers.count == simulation.nodes[1].presentMembers.count)
   }
 
+  @Test(arguments: [MemberState.alive, .suspect, .dead])
+  func `Only a member that was silent is sent the metadata again`(state: MemberState) throws {
+    var harness = try MembershipHarness(others: ["other"], metadata: [7])
+    let accusation = Accusation(incarnation: 1, node: "other", accuser: "me")
+    if state == .suspect { harness.receiveDatagram(.suspect(accusation)) }
+    if state == .dead { harness.receiveDatagram(.dead(accusation)) }
+    #expect(harness.state("other") == state)
+    _ = harness.callStateMachine { $0.setKernelProbesEnabled(true, now: $1, using: &$2) }
+    let refutation = try MembershipHarness.alive("other", "10.0.0.2", incarnation: 2)
+    let reply = MembershipHarness.Effect.send(
+      [.alive(harness.stateMachine.localMember.aliveMessage)], to: "10.0.0.2")
+    let first = harness.receiveDatagram(.alive(refutation))
+    let repeated = harness.receiveDatagram(.alive(refutation))
+    #expect(first.contains(reply) == (state != .alive))
+    #expect(!repeated.contains(reply))
+  }
+
   @Test func `A member that was cut off cannot declare a healthy member dead at once`() throws {
     var harness = try MembershipHarness(others: ["isolated", "healthy"])
     _ = harness.callStateMachine { $0.setKernelProbesEnabled(true, now: $1, using: &$2) }

@@ -28,6 +28,12 @@ import Testing
     try NamedScenario.balancedSilenceOfNodeWithoutAPIServer.run(seed: 3)
   }
 
+  /// With these seeds, gossip stops repeating the new owner's metadata before the node is back.
+  @Test(arguments: [32, 1004] as [UInt64])
+  func `A returning node learns of a takeover that it has missed`(seed: UInt64) throws {
+    try NamedScenario.balancedSilenceOfNodeWithoutAPIServer.run(seed: seed)
+  }
+
   @Suite struct Long {
     @Test(arguments: LinkEventScenario.all, [0, 1] as [UInt64])
     func `Link events lose no more traffic than with upstream`(
