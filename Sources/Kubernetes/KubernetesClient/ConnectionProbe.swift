@@ -49,6 +49,9 @@ package struct ConnectionProbe: Sendable {
     proxy = configuration.proxy
   }
 
+  /// The name for ``ServerNameCheck``, or `nil` without TLS.
+  package var requiredName: String? { usesTLS ? serverName : nil }
+
   var authority: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
   /// Connects once. Returns `nil` if there is nothing to observe, or if the task is canceled.

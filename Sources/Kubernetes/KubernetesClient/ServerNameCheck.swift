@@ -1,9 +1,9 @@
 internal import ErrorText
-internal import NIOCore
+package import NIOCore
 internal import NIOHTTP2
 internal import NIOSSL
 
-/// The API server's certificate is trusted, but does not list the expected name.
+/// The server's certificate is trusted, but does not list the expected name.
 struct ServerNameError: PlainTextError {
   var expected: String
   var names: CertificateNames
@@ -15,7 +15,7 @@ struct ServerNameError: PlainTextError {
 }
 
 /// Checks the name in the server's certificate after the TLS handshake, and before a connection gets any request.
-enum ServerNameCheck {
+package enum ServerNameCheck {
   private final class FrameDiscarder: ChannelInboundHandler {
     typealias InboundIn = HTTP2Frame
 
@@ -25,7 +25,7 @@ enum ServerNameCheck {
   /// Closes the channel and fails unless the certificate lists the name. Call this on the channel's event loop.
   ///
   /// - Parameter name: The expected name, or `nil` to accept any server.
-  static func require(_ name: String?, on channel: any Channel) -> EventLoopFuture<Void> {
+  package static func require(_ name: String?, on channel: any Channel) -> EventLoopFuture<Void> {
     guard let name else { return channel.eventLoop.makeSucceededVoidFuture() }
     let pipeline = channel.pipeline.syncOperations
     let certificate = try? pipeline.nioSSL_peerCertificate()

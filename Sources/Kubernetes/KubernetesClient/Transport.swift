@@ -127,10 +127,7 @@ final class Transport: Sendable {
 
   /// The name or address that the server's certificate must list, or `nil` if the server is not verified.
   private var requiredName: String? {
-    guard !configuration.tls.insecureSkipVerify, let target = ConnectionProbe(configuration) else {
-      return nil
-    }
-    return target.usesTLS ? target.serverName : nil
+    configuration.tls.insecureSkipVerify ? nil : ConnectionProbe(configuration)?.requiredName
   }
 
   var hasAuthenticationFailed: Bool { authenticationState.withLock { $0.hasFailed } }

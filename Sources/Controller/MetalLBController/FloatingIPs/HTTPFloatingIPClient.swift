@@ -7,6 +7,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
+import Synchronization
 
 /// The request body of a floating IP hook call, as documented in `samples/floating-ip`.
 struct FloatingIPRequest: Codable, Hashable, Sendable {
@@ -54,19 +55,31 @@ final class HTTPFloatingIPClient: FloatingIPClient {
   private static let timeout = TimeAmount.seconds(10)
   private static let maximumBodySize = 16 * 1024
 
-  private let httpClient: HTTPClient
+  /// The clients by the name that they require in the server's certificate.
+  private let clients = Mutex<[String?: HTTPClient]>([:])
 
-  init() {
-    var options = HTTPClient.Configuration(
-      redirectConfiguration: .disallow, timeout: .init(connect: .seconds(5)))
-    options.connectionPool.retryConnectionEstablishment = false
-    httpClient = HTTPClient(
-      eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: options)
+  deinit {
+    for client in clients.withLock({ $0 }).values { _ = client.shutdown() }
   }
 
-  deinit { _ = httpClient.shutdown() }
+  private func client(requiring name: String?) -> HTTPClient {
+    clients.withLock { clients in
+      if let client = clients[name] { return client }
+      var options = HTTPClient.Configuration(
+        redirectConfiguration: .disallow, timeout: .init(connect: .seconds(5)))
+      options.connectionPool.retryConnectionEstablishment = false
+      options.http1_1ConnectionDebugInitializer = { ServerNameCheck.require(name, on: $0) }
+      options.http2ConnectionDebugInitializer = { ServerNameCheck.require(name, on: $0) }
+      let client = HTTPClient(
+        eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: options)
+      clients[name] = client
+      return client
+    }
+  }
 
   func send(_ call: FloatingIPRequest, to target: FloatingIPTarget) async -> FloatingIPResponse {
+    let probe = ConnectionProbe(url: target.url)
+    let httpClient = client(requiring: probe?.requiredName)
     var request = HTTPClientRequest(url: target.url)
     do {
       request.method = .POST
@@ -85,8 +98,7 @@ final class HTTPFloatingIPClient: FloatingIPClient {
       let body = try await response.body.collect(upTo: Self.maximumBodySize)
       return Self.parseResponse(statusCode: Int(response.status.code), body: Array(buffer: body))
     } catch {
-      let cause = await ConnectionProbe(url: target.url)?.describe(
-        error, tls: request.tlsConfiguration)
+      let cause = await probe?.describe(error, tls: request.tlsConfiguration)
       return .failed(cause ?? error.plainText)
     }
   }
