@@ -633,9 +633,8 @@ let groups: [[Target]] = [
 
 let targets = part(of: groups.flatMap { $0 })
 
-// Without specialized generics, the simulations spend most of their time in the Swift runtime. Optimizing them takes longer than
-// it saves, unless they run every seed. Assertions stay on.
-if Context.environment["METALLB_TEST_ALL"] == "1" {
+// Optimization makes the simulations three times as fast, which repays its compile time only for the long ones. Assertions stay on.
+if Context.environment["METALLB_OPTIMIZE_SIMULATIONS"] == "1" {
   let simulated: Set = [
     "Membership", "MembershipTests", "SpeakerSimulation", "Announcement", "IPAllocation",
     "IPAllocationTests", "ServiceAssignment", "NetworkAddresses", "SeededRandomness",
