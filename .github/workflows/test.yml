@@ -20,6 +20,8 @@ jobs:
     container:
       image: swift:6.3.1-bookworm
       options: --privileged --cgroupns=host --volume /var/lib/metallb-lab # tests make network namespaces, and run a Kubernetes in them
+    env:
+      METALLB_OPTIMIZE_SIMULATIONS: '1'
     steps:
     - uses: actions/checkout@v5
     - run: git config --system --add safe.directory '*' # the checkout belongs to another user
