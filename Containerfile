@@ -1,4 +1,4 @@
-# Builds the MetalLB image with Podman 4, Buildah or Docker with BuildKit:
+# Builds the MetalLB image with Podman 4, Buildah or Docker:
 #
 #   podman build -t localhost/metallb:v1.0.0 .
 #
@@ -22,7 +22,8 @@ WORKDIR /src/metallb
 COPY . .
 # This step follows the sources, because a cached layer would keep outdated libraries.
 RUN hack/lib/install-packages --static --upgrade ca-certificates
-RUN --mount=type=cache,target=/src/metallb/.build binary=$(hack/build) && hack/lib/image-root "$binary" /image && cp "$binary.debug" /
+# A cache mount would need BuildKit, which the Docker package of Debian 12 does not use by default.
+RUN binary=$(hack/build) && hack/lib/image-root "$binary" /image && cp "$binary.debug" / && rm -rf .build
 
 FROM scratch AS symbols
 COPY --from=build /metallb.debug /

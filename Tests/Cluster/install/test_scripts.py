@@ -131,7 +131,7 @@ def test_every_package_of_an_artifact_is_upgraded_before_the_build(workstation, 
     if builder == "Containerfile":
         # The steps before the sources are copied can come from the cache.
         steps = (ROOT / builder).read_text().partition("COPY . .")[2]
-        builder = "\n".join(re.findall(r"(?m)^RUN (?:--\S+ )*(.*)", steps))
+        builder = "\n".join(re.findall(r"(?m)^RUN (.*)", steps))
 
     def build():
         return attempt(f"export PATH=$PWD/bin:$PATH APT_CONFIG=$PWD/apt.conf; {builder}", cwd=tmp_path).stderr
