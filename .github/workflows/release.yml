@@ -83,13 +83,14 @@ jobs:
       env:
         METALLB_TEST_ALL: '1'
     - run: hack/release "${RELEASE_VERSION#v}" --parts-only
-    # Put the lab next to the binaries that were just packaged, and test those.
+    # Put the lab next to the binaries that were just packaged, and run the packaged image on its nodes.
     - run: hack/build
       env:
         METALLB_PRODUCT: metallb-lab
     - run: hack/test cluster --tier smoke
       env:
         METALLB_BINARIES: .build/scripts/release/stripped
+        METALLB_IMAGE_ARCHIVE: .build/parts/metallb-linux-${{ github.job }}.tar
     - uses: actions/upload-artifact@v4
       with:
         name: parts-${{ github.job }}

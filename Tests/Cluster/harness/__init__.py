@@ -16,6 +16,8 @@ def _path(variable, default=None):
 BINARIES = _path("METALLB_BINARIES", ".build/scripts/debug")
 # The directory with the binaries and symbol files of hack/build.
 RELEASE_BINARIES = _path("METALLB_RELEASE_BINARIES", ".build/scripts/release/stripped")
+# An archive of the MetalLB image for the nodes of labs, or None.
+IMAGE_ARCHIVE = _path("METALLB_IMAGE_ARCHIVE")
 KUBERNETES = _path("KUBEBUILDER_ASSETS", ".build/kubernetes/bin")
 # The directory with upstream's `controller` and `speaker`, or None.
 UPSTREAM = _path("METALLB_UPSTREAM")

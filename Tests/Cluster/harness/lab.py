@@ -14,7 +14,7 @@ import unittest.mock
 from collections.abc import Callable, Collection, Iterator
 from typing import Any, Self, TypeVar
 
-from harness import NAMESPACE, PREVIOUS_BINARY, ROOT, UPSTREAM
+from harness import IMAGE_ARCHIVE, NAMESPACE, PREVIOUS_BINARY, ROOT, UPSTREAM
 from harness.aliases import Argument, Command, JSONObject
 from harness.api import API
 from harness.commands import Background, attempt, is_isolated, network_namespace, run
@@ -71,6 +71,8 @@ class Lab(contextlib.AbstractContextManager):
             self.ranges = {4: self.environment["LAB_ADDRESSES"], 6: self.environment["LAB_IPV6_ADDRESSES"]}
             self.api = API(self.environment["KUBECONFIG"])
             self._configure_router()
+            if IMAGE_ARCHIVE:
+                self.import_images(IMAGE_ARCHIVE)
         except BaseException:
             self.stop()
             raise
@@ -111,6 +113,12 @@ class Lab(contextlib.AbstractContextManager):
     def stop_sharing(self) -> None:
         self._shared = {}
         self._shared_cleanup.close()
+
+    def import_images(self, archive: pathlib.Path) -> None:
+        """Imports an archive on every node. Its images replace those with the same names."""
+        for pid in self.node_processes("containerd"):
+            socket = f"/proc/{pid}/root/run/containerd/containerd.sock"
+            run(["ctr", "--address", socket, "-n", "k8s.io", "images", "import", archive])
 
     def netns(self, host: str) -> str:
         return f"/run/netns/{self.environment['LAB_CLIENT_NETNS'].removesuffix('client')}{host}"

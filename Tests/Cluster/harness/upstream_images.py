@@ -40,8 +40,8 @@ def import_upstream_images(lab: Lab) -> None:
     _collect_layers(directory)
     archive = directory / "images.tar"
     archive.write_bytes(_image_archive())
-    for runtime, disk in zip(runtimes, disks):
-        run(["ctr", "--address", runtime / "root/run/containerd/containerd.sock", "-n", "k8s.io", "images", "import", archive])
+    lab.import_images(archive)
+    for disk in disks:
         for marker in disk.glob("containerd/*.overlayfs/snapshots/*/fs/*.layer"):
             run(["cp", "-alT", directory / marker.stem, marker.parent])
 

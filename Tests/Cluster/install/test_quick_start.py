@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from harness import NAMESPACE, ROOT, guide
+from harness import IMAGE_ARCHIVE, NAMESPACE, ROOT, guide
 from harness.commands import run
 from harness.installation import EXAMPLE_RANGE, Installation
 from harness.openshift import ASSIGNED_UID, REQUIRED_SCC, simulated_openshift
@@ -37,7 +37,11 @@ def test_the_readme_installs_metallb_exposes_a_service_and_leaves_nothing_behind
     # The operator creates this ConfigMap for its webhook server.
     original = object_names() | {"configmap/metallb-tls-config"}
     run(create_resource + wait)
-    assert len(lab.node_processes("speaker")) == len(lab.nodes)
+    speakers = lab.node_processes("speaker")
+    assert len(speakers) == len(lab.nodes)
+    for pid in speakers:
+        is_packaged_image = os.path.exists(f"/proc/{pid}/root/usr/share/metallb/contents.spdx.json")
+        assert is_packaged_image == bool(IMAGE_ARCHIVE), "the image in METALLB_IMAGE_ARCHIVE needs the name in the manifest"
 
     expose_service(lab)
     guide.assert_readme_shows("Expose a Service", guide.with_example_address(run("kubectl get service web"), lab.address()))
