@@ -4,8 +4,10 @@
 #
 # The stage `development` is the image of hack/in-container and .devcontainer. The stage `symbols` has the symbol file for crash reports.
 
-# Any image with Debian 12 or Ubuntu 24.04 or later, and Swift 6.3
-ARG BASE=swift:6.3.1-bookworm
+# Any image with Debian 12 or Ubuntu 24.04 or later, and Swift 6.3.
+# Podman reads the Containerfile, which adds a transport prefix so that it needs no search registries. Docker rejects that prefix, and
+# reads the Dockerfile. The two files are otherwise identical.
+ARG BASE=docker://swift:6.3.1-bookworm
 
 FROM $BASE AS toolchain
 COPY hack/lib/install-packages hack/lib/versions /opt/metallb/

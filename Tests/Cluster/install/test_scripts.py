@@ -85,6 +85,11 @@ def test_toolchain_has_the_same_version_everywhere():
     assert set(re.findall(r"swift:([\d.]+)", text)) == {run(". hack/lib/versions; printf $SWIFT_VERSION")}
 
 
+def test_podman_and_docker_build_the_same_image_from_a_base_that_each_can_resolve():
+    before, _, after = (ROOT / "Containerfile").read_text().partition("ARG BASE=docker://")
+    assert (ROOT / "Dockerfile").read_text() == f"{before}ARG BASE={after}"
+
+
 def test_every_swift_package_is_pinned_to_an_exact_version():
     manifests = (ROOT / "Package.swift").read_text() + (ROOT / "hack/lib/pins/Package.swift").read_text()
     resolved = {(pin["identity"], pin["state"]["version"]) for pin in json.loads((ROOT / "Package.resolved").read_text())["pins"]}
