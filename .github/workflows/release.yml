@@ -38,6 +38,7 @@ jobs:
       options: --privileged --cgroupns=host --volume /var/lib/metallb-lab
     env:
       METALLB_TEST_ALL: '1' # run whole test matrices instead of samples
+      METALLB_OPTIMIZE_SIMULATIONS: '1'
     steps:
     - uses: actions/checkout@v5
       with:
@@ -82,6 +83,7 @@ jobs:
     - run: hack/test
       env:
         METALLB_TEST_ALL: '1'
+        METALLB_OPTIMIZE_SIMULATIONS: '1'
     - run: hack/release "${RELEASE_VERSION#v}" --parts-only
     # Put the lab next to the binaries that were just packaged, and run the packaged image on its nodes.
     - run: hack/build
