@@ -2137,11 +2137,11 @@ spec:
                   localSharing:
                     type: string
                     description: >-
-                      Whether Services with externalTrafficPolicy Local and the same metallb.io/allow-shared-ip
-                      annotation can share an address although they select different Pods: "Enabled" or "Disabled" (the
-                      default). The address is announced from the nodes that have ready Pods for the most Services, and
-                      a Service without a Pod on these nodes is unreachable. Cannot be enabled while upstream MetalLB
-                      speakers are present.
+                      Experimental. Whether Services with externalTrafficPolicy Local and the same
+                      metallb.io/allow-shared-ip annotation can share an address although they select different Pods:
+                      "Enabled" or "Disabled" (the default). The address is announced from the nodes that have ready
+                      Pods for the most Services, and a Service without a Pod on these nodes is unreachable. Cannot be
+                      enabled while upstream MetalLB speakers are present.
                     enum: [Disabled, Enabled]
           status:
             type: object
@@ -2490,8 +2490,8 @@ spec:
                       How addresses are distributed among nodes. With "Hash" (the default), a hash determines the node,
                       as in upstream MetalLB, so a node that recovers takes its addresses back. With "Balanced", a new
                       address goes to the node that has the fewest addresses, and stays there until the node fails or is
-                      drained, or until you run "metallb rebalance". "Balanced" takes effect only when all speakers
-                      support it.
+                      drained, or until you run "metallb rebalance". "Balanced" is experimental, and takes effect only
+                      when all speakers support it.
                     enum: [Hash, Balanced]
                   onRestart:
                     type: string
@@ -4329,10 +4329,10 @@ spec:
                   icmpReplies:
                     type: string
                     description: >-
-                      Whether announced addresses reply like host addresses: "Disabled" (the default) or "Enabled". If
-                      enabled, an address responds to ping while one of its Services is working, and rejects connections
-                      to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
-                      has the NET_ADMIN capability. Not supported with kube-proxy in IPVS mode.
+                      Experimental. Whether announced addresses reply like host addresses: "Disabled" (the default) or
+                      "Enabled". If enabled, an address responds to ping while one of its Services is working, and
+                      rejects connections to ports that no Service uses. Each speaker then maintains the nftables table
+                      "inet metallb" and has the NET_ADMIN capability. Not supported with kube-proxy in IPVS mode.
                     enum: [Disabled, Enabled]
                   returnPaths:
                     type: object

@@ -244,11 +244,11 @@ spec:
                   localSharing:
                     type: string
                     description: >-
-                      Whether Services with externalTrafficPolicy Local and the same metallb.io/allow-shared-ip
-                      annotation can share an address although they select different Pods: "Enabled" or "Disabled" (the
-                      default). The address is announced from the nodes that have ready Pods for the most Services, and
-                      a Service without a Pod on these nodes is unreachable. Cannot be enabled while upstream MetalLB
-                      speakers are present.
+                      Experimental. Whether Services with externalTrafficPolicy Local and the same
+                      metallb.io/allow-shared-ip annotation can share an address although they select different Pods:
+                      "Enabled" or "Disabled" (the default). The address is announced from the nodes that have ready
+                      Pods for the most Services, and a Service without a Pod on these nodes is unreachable. Cannot be
+                      enabled while upstream MetalLB speakers are present.
                     enum: [Disabled, Enabled]
           status:
             type: object

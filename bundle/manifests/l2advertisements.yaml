@@ -267,8 +267,8 @@ spec:
                       How addresses are distributed among nodes. With "Hash" (the default), a hash determines the node,
                       as in upstream MetalLB, so a node that recovers takes its addresses back. With "Balanced", a new
                       address goes to the node that has the fewest addresses, and stays there until the node fails or is
-                      drained, or until you run "metallb rebalance". "Balanced" takes effect only when all speakers
-                      support it.
+                      drained, or until you run "metallb rebalance". "Balanced" is experimental, and takes effect only
+                      when all speakers support it.
                     enum: [Hash, Balanced]
                   onRestart:
                     type: string

@@ -1318,7 +1318,7 @@ spec:
         description: Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split, merge or rename pools without changing the address of a Service. This pool may overlap the named pools, and gets the shared addresses. Services that request a named pool keep their addresses in this pool. Advertisements that list a named pool also apply to this pool, unless the named pool exists and does not overlap this pool.
       - path: extensions.localSharing
         displayName: Local Sharing
-        description: 'Whether Services with externalTrafficPolicy Local and the same metallb.io/allow-shared-ip annotation can share an address although they select different Pods: "Enabled" or "Disabled" (the default). The address is announced from the nodes that have ready Pods for the most Services, and a Service without a Pod on these nodes is unreachable. Cannot be enabled while upstream MetalLB speakers are present.'
+        description: 'Experimental. Whether Services with externalTrafficPolicy Local and the same metallb.io/allow-shared-ip annotation can share an address although they select different Pods: "Enabled" or "Disabled" (the default). The address is announced from the nodes that have ready Pods for the most Services, and a Service without a Pod on these nodes is unreachable. Cannot be enabled while upstream MetalLB speakers are present.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
@@ -1507,7 +1507,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
       - path: extensions.placement
         displayName: Placement
-        description: How addresses are distributed among nodes. With "Hash" (the default), a hash determines the node, as in upstream MetalLB, so a node that recovers takes its addresses back. With "Balanced", a new address goes to the node that has the fewest addresses, and stays there until the node fails or is drained, or until you run "metallb rebalance". "Balanced" takes effect only when all speakers support it.
+        description: How addresses are distributed among nodes. With "Hash" (the default), a hash determines the node, as in upstream MetalLB, so a node that recovers takes its addresses back. With "Balanced", a new address goes to the node that has the fewest addresses, and stays there until the node fails or is drained, or until you run "metallb rebalance". "Balanced" is experimental, and takes effect only when all speakers support it.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Hash
         - urn:alm:descriptor:com.tectonic.ui:select:Balanced
@@ -1830,7 +1830,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.icmpReplies
         displayName: ICMP Replies
-        description: 'Whether announced addresses reply like host addresses: "Disabled" (the default) or "Enabled". If enabled, an address responds to ping while one of its Services is working, and rejects connections to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and has the NET_ADMIN capability. Not supported with kube-proxy in IPVS mode.'
+        description: 'Experimental. Whether announced addresses reply like host addresses: "Disabled" (the default) or "Enabled". If enabled, an address responds to ping while one of its Services is working, and rejects connections to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and has the NET_ADMIN capability. Not supported with kube-proxy in IPVS mode.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled

@@ -1683,10 +1683,10 @@ spec:
                   icmpReplies:
                     type: string
                     description: >-
-                      Whether announced addresses reply like host addresses: "Disabled" (the default) or "Enabled". If
-                      enabled, an address responds to ping while one of its Services is working, and rejects connections
-                      to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
-                      has the NET_ADMIN capability. Not supported with kube-proxy in IPVS mode.
+                      Experimental. Whether announced addresses reply like host addresses: "Disabled" (the default) or
+                      "Enabled". If enabled, an address responds to ping while one of its Services is working, and
+                      rejects connections to ports that no Service uses. Each speaker then maintains the nftables table
+                      "inet metallb" and has the NET_ADMIN capability. Not supported with kube-proxy in IPVS mode.
                     enum: [Disabled, Enabled]
                   returnPaths:
                     type: object

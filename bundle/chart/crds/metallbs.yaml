@@ -1467,7 +1467,7 @@ spec:
                     - Realtime
                   icmpReplies:
                     type: string
-                    description: 'Whether announced addresses reply like host addresses: "Disabled" (the default) or "Enabled". If enabled, an address responds to ping while one of its Services is working, and rejects connections to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and has the NET_ADMIN capability. Not supported with kube-proxy in IPVS mode.'
+                    description: 'Experimental. Whether announced addresses reply like host addresses: "Disabled" (the default) or "Enabled". If enabled, an address responds to ping while one of its Services is working, and rejects connections to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and has the NET_ADMIN capability. Not supported with kube-proxy in IPVS mode.'
                     enum:
                     - Disabled
                     - Enabled
