@@ -157,7 +157,7 @@ private struct FakeKubeProxy {
     return (pages, requests, now)
   }
 
-  @Test(arguments: 0..<400 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 400 as UInt64))
   func `An address is announced when kube-proxy has its rules, or after two seconds`(seed: UInt64)
     throws
   {
