@@ -122,3 +122,16 @@ def network_namespace(path: StrPath) -> Iterator[None]:
             yield
         finally:
             enter(original)
+
+
+@contextlib.contextmanager
+def real_time_priority() -> Iterator[None]:
+    """Runs this thread, and the threads and commands that it starts, ahead of the labs, unless its cgroup forbids that."""
+    policy = os.sched_getscheduler(0)
+    parameters = os.sched_getparam(0)
+    with contextlib.suppress(PermissionError):
+        os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
+    try:
+        yield
+    finally:
+        os.sched_setscheduler(0, policy, parameters)

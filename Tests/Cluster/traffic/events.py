@@ -11,7 +11,7 @@ import typing
 
 from harness import NAMESPACE, faults
 from harness.api import condition, new_object
-from harness.commands import run
+from harness.commands import real_time_priority, run
 from harness.installation import Installation, advertised_pool
 from harness.traffic import Requests, Streams, connects, ip_version, repeating, wait_until_serving
 from harness.waiting import wait_until
@@ -145,6 +145,8 @@ class Cluster:
                 stack.enter_context(getattr(self, event.setting)())
                 self.settle()
             self.lab.forget_connections()
+            # Otherwise, a busy machine can stretch a fault of 2 s beyond the 3 s that the speakers tolerate.
+            stack.enter_context(real_time_priority())
             with Streams([self.addresses[name] for name, count in STREAMS.items() for _ in range(count)], 1) as streams:
                 start = time.monotonic()
                 with Requests(self.addresses.values(), 5 * len(STREAMS), connects) as requests:

@@ -1,6 +1,6 @@
-"""No event costs more traffic than it does with upstream, whose results are in upstream_losses.tsv.
+"""No event costs more traffic than the guide promises, than upstream_losses.tsv records, or than our_losses.tsv records.
 
-With METALLB_UPDATE_GOLDEN=1, each test with upstream first rewrites its own row of that table.
+With METALLB_UPDATE_GOLDEN=1, each test first rewrites its row in the table of the implementation that it runs.
 """
 
 import fcntl
@@ -8,13 +8,16 @@ import functools
 import itertools
 import os
 import pathlib
+import statistics
 
 import pytest
 
 from traffic.events import STREAMS, Cluster, Event, Loss
 
-TABLE = pathlib.Path(__file__).with_name("upstream_losses.tsv")
-CLUSTERS = {name: functools.partial(Cluster, implementation=name) for name in ("ours", "upstream")}
+DIRECTORY = pathlib.Path(__file__).parent
+TABLES = {"ours": DIRECTORY / "our_losses.tsv", "upstream": DIRECTORY / "upstream_losses.tsv"}
+IS_RECORDING = os.environ.get("METALLB_UPDATE_GOLDEN") == "1"
+CLUSTERS = {name: functools.partial(Cluster, implementation=name) for name in TABLES}
 
 REGRESSIONS = {
     Event(3, "carrier", "all", 4): "switch_restarts",
@@ -71,21 +74,55 @@ def case(event, tier):
     return pytest.param(event, id=name, marks=[getattr(pytest.mark, tier), *labs])
 
 
-def read_rows():
-    return {name: cells for name, *cells in map(str.split, TABLE.read_text().splitlines()[1:])}
+def read_rows(table):
+    return {name: cells for name, *cells in map(str.split, table.read_text().splitlines()[1:])}
 
 
-def recorded(event):
-    cells = (cell.split("/") for cell in read_rows()[str(event)])
+def recorded(implementation, event):
+    cells = (cell.split("/") for cell in read_rows(TABLES[implementation])[str(event)])
     return {name: Loss(int(streams), float(seconds)) for name, (streams, seconds) in zip(STREAMS, cells, strict=True)}
 
 
-def record(event, losses):
-    with TABLE.open() as lock:
+def record(implementation, event, losses):
+    table = TABLES[implementation]
+    with table.open() as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        rows = read_rows() | {str(event): map(str, losses.values())}
+        rows = read_rows(table) | {str(event): map(str, losses.values())}
         lines = [["event", *STREAMS], *([name, *rows[name]] for name in sorted(map(str, EVENTS)) if name in rows)]
-        TABLE.write_text("".join("\t".join(line) + "\n" for line in lines))
+        table.write_text("".join("\t".join(line) + "\n" for line in lines))
+
+
+def is_random(event):
+    """Whether a race decides if streams break."""
+    # Each speaker sees the Nodes change one after another, and may announce an address in between.
+    changes_all_nodes = event.scope == "all" and event.fault == "label"
+    # TCP retransmits after 6.2 s, which can fall into the second in which two nodes reply.
+    ends_at_retransmission = event.scope == "all" and event.fault == "carrier" and event.seconds == 6
+    return changes_all_nodes or ends_at_retransmission
+
+
+def measure(lab, implementation, event):
+    """Returns the Loss of each Service. A random event runs three times: the worst is recorded, and the median is returned."""
+
+    def combine(function):
+        return {service: Loss(*map(function, zip(*(run[service] for run in runs)))) for service in STREAMS}
+
+    cluster = lab.share(CLUSTERS[implementation])
+    runs = [cluster.measure(event) for _ in range(3 if is_random(event) else 1)]
+    if IS_RECORDING:
+        record(implementation, event, combine(max))
+    return combine(statistics.median)
+
+
+def is_promised_no_reset(event, service):
+    """The promises of docs/operations/failover.md."""
+    if event.then or event.setting:
+        return False
+    if event.fault in ("carrier", "second_carrier", "blocked_port", "lost_address"):
+        return event.seconds <= 3
+    if event.fault in ("crash", "restart"):
+        return event.seconds < (15 if service.startswith("bgp") else 30)
+    return event.fault in ("api_server", "blocked_gossip", "unavailable")
 
 
 def with_noise(service, loss):
@@ -93,8 +130,14 @@ def with_noise(service, loss):
     return Loss(loss.streams and loss.streams + STREAMS[service] // 2, 1.25 * loss.seconds + 2)
 
 
-def limit(event, service, upstream):
-    """Returns the largest acceptable loss. The three exceptions are the trade-offs in docs/operations/failover.md."""
+def leaves_failed_link(event, service):
+    """Whether the address leaves a single failed node or link, which it does after 3.5 s."""
+    loses_link = event.fault in ("carrier", "blocked_port") or (event.fault, service) == ("second_carrier", "second")
+    return loses_link and not service.startswith("bgp") and event.scope == "one" and event.seconds > 3
+
+
+def upstream_limit(event, service, upstream):
+    """Allows as much as upstream loses. The three exceptions are the trade-offs in docs/operations/failover.md."""
     is_routed = service.startswith("bgp")
     fails_without_speaker = event in POSTPONED and event.fault in ("crash", "restart")
     if is_routed and (event.fault in ("kill", "reboot") or fails_without_speaker):
@@ -105,20 +148,34 @@ def limit(event, service, upstream):
     streams, seconds = with_noise(service, upstream)
     if event in POSTPONED:
         return Loss(streams, seconds + POSTPONED[event] / (event.nodes if is_routed else 1))
-    loses_link = event.fault in ("carrier", "blocked_port") or (event.fault, service) == ("second_carrier", "second")
-    if not is_routed and loses_link and event.scope == "one" and event.seconds > 3 and not upstream.streams:
-        # An address leaves a single failed node or link after 3.5 s. That resets its streams, but must end the outage.
+    if leaves_failed_link(event, service) and not upstream.streams:
+        # The move resets the streams, but must end the outage.
         return Loss(STREAMS[service], min(seconds, 6))
+    return Loss(streams, seconds)
+
+
+def limit(event, service):
+    """Returns the largest acceptable loss."""
+    upstream = upstream_limit(event, service, recorded("upstream", event)[service])
+    ours = with_noise(service, recorded("ours", event)[service])
+    if is_promised_no_reset(event, service):
+        streams = 0
+    elif leaves_failed_link(event, service):
+        # Streams survive only by chance, if the address is back before TCP retransmits.
+        streams = upstream.streams
+    else:
+        streams = min(upstream.streams, ours.streams)
+    # The phase of the probes decides when a postponed move ends, so one recorded duration is no limit.
+    seconds = upstream.seconds if event in POSTPONED else min(upstream.seconds, ours.seconds)
     return Loss(streams, 2 * seconds if REGRESSIONS.get(event) in IN_CI else seconds)
 
 
 @pytest.mark.parametrize("event", [case(event, "ci" if REGRESSIONS.get(event) in IN_CI else "release") for event in EVENTS])
 def test_no_more_is_lost_than_with_upstream(lab, event):
-    losses = lab.share(CLUSTERS["ours"]).measure(event)
     excess = []
-    for service, upstream in recorded(event).items():
-        ours, most = losses[service], limit(event, service, upstream)
-        print(line := f"{service}: {ours}, upstream {upstream}, limit {most}")
+    for service, ours in measure(lab, "ours", event).items():
+        most = limit(event, service)
+        print(line := f"{service}: {ours}, limit {most}")
         if ours.streams > most.streams or ours.seconds > most.seconds:
             excess.append(line)
     assert not excess, "broken streams/seconds of failed connections"
@@ -126,9 +183,7 @@ def test_no_more_is_lost_than_with_upstream(lab, event):
 
 @pytest.mark.parametrize("event", [case(event, "upstream") for event in EVENTS])
 def test_upstream_is_measured_and_its_improvements_are_reported(lab, event, record_property):
-    losses = lab.share(CLUSTERS["upstream"]).measure(event)
-    if os.environ.get("METALLB_UPDATE_GOLDEN") == "1":
-        record(event, losses)
-    for service, loss in recorded(event).items():
+    losses = measure(lab, "upstream", event)
+    for service, loss in recorded("upstream", event).items():
         if loss.seconds > with_noise(service, losses[service]).seconds:
-            record_property("note", f"{service}: upstream lost {losses[service]}, but {TABLE.name} has {loss}; record it again")
+            record_property("note", f"{service}: upstream lost {losses[service]}, but the table has {loss}; record it again")
