@@ -96,9 +96,9 @@ def is_random(event):
     """Whether a race decides if streams break."""
     # Each speaker sees the Nodes change one after another, and may announce an address in between.
     changes_all_nodes = event.scope == "all" and event.fault == "label"
-    # TCP retransmits after 6.2 s, which can fall into the second in which two nodes reply.
-    ends_at_retransmission = event.scope == "all" and event.fault == "carrier" and event.seconds == 6
-    return changes_all_nodes or ends_at_retransmission
+    # Two nodes briefly reply after all links return. That breaks the streams whose packets arrive meanwhile.
+    ends_with_two_owners = event.scope == "all" and event.fault == "carrier" and event.seconds >= 6
+    return changes_all_nodes or ends_with_two_owners
 
 
 def measure(lab, implementation, event):
