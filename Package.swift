@@ -640,7 +640,8 @@ if Context.environment["METALLB_OPTIMIZE_SIMULATIONS"] == "1" {
     "IPAllocationTests", "ServiceAssignment", "NetworkAddresses", "SeededRandomness",
   ]
   for target in targets where simulated.contains(target.name) {
-    target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"]))
+    target.swiftSettings?.append(
+      .unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug)))
   }
 }
 
