@@ -14,7 +14,7 @@ import Timekeeping
 /// object that the same `kubectl apply` has just stored. That takes at most five requests. All other kinds come from
 /// informers, and are left out if they are unavailable.
 struct AdmissionReader: Sendable {
-  /// How long to wait for a kind that is not cached.
+  /// The timeout for reading a resource type that is not cached.
   private let timeout: Duration
   private let client: APIClient
   private let options: ControllerOptions

@@ -22,7 +22,7 @@ package struct ConfigurationWebhooks: Sendable {
   let options: ControllerOptions
   let reader: AdmissionReader
 
-  /// - Parameter uncachedReadTimeout: How long to wait for a kind whose informer has not synced. The API server waits
+  /// - Parameter uncachedReadTimeout: The timeout for reading an uncached resource type. The API server waits
   ///   three seconds for most creations.
   package init(
     client: APIClient, options: ControllerOptions, uncachedReadTimeout: Duration = .seconds(2),

@@ -147,7 +147,7 @@ package struct KubeProxySyncGate: Sendable {
 
   // MARK: Requests
 
-  /// Returns what to read, or nil if no request is due. Pass the result to ``handle(_:now:wallTime:)``.
+  /// Returns the next request, or nil if none is due. Pass the result to ``handle(_:now:wallTime:)``.
   package mutating func beginRequest(now: ContinuousClock.Instant) -> KubeProxySyncStatus.Request? {
     guard let nextRequestTime, nextRequestTime <= now else { return nil }
     let isHealthEnough = history.mayHaveHealthTimes && !waits.values.contains(where: needsMetrics)

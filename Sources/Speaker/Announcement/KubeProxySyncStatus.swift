@@ -21,7 +21,7 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
     case health
   }
 
-  /// What to read from kube-proxy.
+  /// A request for the sync state of kube-proxy.
   package struct Request: Sendable, Hashable {
     /// The page to try first.
     package var page: Page
