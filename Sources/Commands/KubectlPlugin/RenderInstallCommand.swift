@@ -26,8 +26,8 @@ struct RenderInstallCommand: ParsableCommand {
   @Flag(
     inversion: .prefixedNo,
     help: """
-      Include the Namespace. Deleting such a manifest deletes everything in the namespace. By default, the Namespace \
-      is included only if it is metallb-system.
+      Include or omit the Namespace. Deleting a manifest that includes it deletes everything in the namespace. By \
+      default, the Namespace is included only if it is metallb-system.
       """)
   var createNamespace: Bool?
 

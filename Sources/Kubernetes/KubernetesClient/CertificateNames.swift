@@ -19,13 +19,6 @@ struct CertificateNames: Sendable {
     return dnsNames.contains { accepted.contains(Self.labels(of: $0)) }
   }
 
-  func describeMismatch(with name: String) -> String {
-    let names = (dnsNames + addresses.map(\.description)).joined(separator: ", ")
-    let reason =
-      names.isEmpty ? "it has no subject alternative names" : "it is valid for \(names.printable)"
-    return "the server's certificate does not match \(name): \(reason)"
-  }
-
   /// Splits a name into labels, with ASCII letters in lowercase.
   private static func labels(of name: String) -> [[UInt8]] {
     let uppercase = UInt8(ascii: "A")...UInt8(ascii: "Z")

@@ -46,9 +46,6 @@ extension SOCKSError.InvalidProtocolVersion: PlainTextError {
 
 extension NIOSSLExtraError: PlainTextError {
   var plainDescription: String {
-    if self == .failedToValidateHostname {
-      return "the server's certificate does not match its name or address"
-    }
     // A description looks like "NIOSSLExtraError.invalidSNIHostname", optionally followed by ": " and a sentence.
     let parts = description.trimmingPrefix("NIOSSLExtraError.").split(separator: ": ", maxSplits: 1)
     return parts.count == 2 ? String(parts[1]).lowercasedFirst : parts.joined().camelCaseWords

@@ -21,19 +21,14 @@ extension ConnectionProbe {
     _ error: any Error, tls: TLSConfiguration?, within limit: Duration? = nil
   ) async -> String {
     let isProxyRejection = error as? HTTPClientError == .invalidProxyResponse
-    let isWrongName = error as? NIOSSLExtraError == .failedToValidateHostname
     let isUntrusted = (error as? NIOSSLError)?.isVerificationFailure ?? false
-    guard isProxyRejection || isWrongName || isUntrusted else {
-      return error.plainText
-    }
+    guard isProxyRejection || isUntrusted else { return error.plainText }
     // The second attempt can fail for another reason, so an observation counts only if it fits the error.
     var cause: String?
     switch await observe(within: limit) {
     case .proxyStatus(let code) where isProxyRejection:
       cause = "the proxy responded with \(HTTPResponseStatus(statusCode: code))"
     case .certificates(let chain) where isUntrusted: cause = Self.chainError(chain, tls: tls)
-    case .certificates(let chain) where isWrongName:
-      if Self.chainError(chain, tls: tls) == nil { cause = chain.first.flatMap(nameError) }
     case .stalled, .proxyStatus, .certificates, nil: break
     }
     return cause?.printable ?? error.plainText
@@ -84,10 +79,5 @@ extension ConnectionProbe {
     // OpenSSL is slow to parse certificates, and a system has more than a hundred.
     let issuers = Set(chain.map(\.issuerName))
     return roots.filter { issuers.contains($0.subjectName) }
-  }
-
-  private func nameError(_ certificate: NIOSSLCertificate) -> String? {
-    let names = CertificateNames(certificate)
-    return names.matches(serverName) ? nil : names.describeMismatch(with: serverName)
   }
 }

@@ -2,6 +2,7 @@ internal import ErrorText
 package import NIOCore
 internal import NIOHTTP2
 internal import NIOSSL
+internal import NetworkAddresses
 
 /// The server's certificate is trusted, but does not list the expected name.
 struct ServerNameError: PlainTextError {
@@ -9,8 +10,13 @@ struct ServerNameError: PlainTextError {
   var names: CertificateNames
 
   var plainDescription: String {
-    names.describeMismatch(with: expected)
-      + "; use a listed name in the server's URL or in tls-server-name, or add this name to the certificate"
+    let list = (names.dnsNames + names.addresses.map(\.description)).joined(separator: ", ")
+    let reason =
+      list.isEmpty ? "it has no subject alternative names" : "it is valid for \(list.printable)"
+    return """
+      the server's certificate does not match \(expected): \(reason); use a listed name for the server, or add this \
+      name to the certificate
+      """
   }
 }
 

@@ -73,10 +73,8 @@ package struct KubeProxySyncGate: Sendable {
   private var epoch: ContinuousClock.Instant?
   private var absenceExpiry: ContinuousClock.Instant?
   private var remainingBackoff = KubeProxySyncGate.absenceBackoff[...]
-  /// The page that is being read.
-  private var requestedPage: KubeProxySyncStatus.Page?
-  /// The time from which a failure of that request counts as a timeout.
-  private var requestDeadline: ContinuousClock.Instant?
+  /// The page that is being read, and the time from which a failure counts as a timeout.
+  private var activeRequest: (page: KubeProxySyncStatus.Page, deadline: ContinuousClock.Instant)?
   private var plannedRequestTime: ContinuousClock.Instant?
 
   package init(node: String) {
@@ -85,7 +83,7 @@ package struct KubeProxySyncGate: Sendable {
 
   /// The time at which ``beginRequest(now:)`` must be called next.
   package var nextRequestTime: ContinuousClock.Instant? {
-    waits.isEmpty || requestedPage != nil ? nil : plannedRequestTime
+    waits.isEmpty || activeRequest != nil ? nil : plannedRequestTime
   }
 
   // MARK: Services
@@ -152,8 +150,7 @@ package struct KubeProxySyncGate: Sendable {
     guard let nextRequestTime, nextRequestTime <= now else { return nil }
     let isHealthEnough = history.mayHaveHealthTimes && !waits.values.contains(where: needsMetrics)
     let page: KubeProxySyncStatus.Page = isHealthEnough ? .health : .metrics
-    requestedPage = page
-    requestDeadline = now + Self.pageTimeout
+    activeRequest = (page, deadline: now + Self.pageTimeout)
     return KubeProxySyncStatus.Request(page: page, includesPause: history.needsPause)
   }
 
@@ -165,10 +162,7 @@ package struct KubeProxySyncGate: Sendable {
   package mutating func handle(
     _ status: KubeProxySyncStatus?, now: ContinuousClock.Instant, wallTime: Duration
   ) -> [NamespacedName] {
-    defer {
-      requestedPage = nil
-      requestDeadline = nil
-    }
+    defer { activeRequest = nil }
     if let status {
       epoch = now - wallTime
       history.record(status)
@@ -191,7 +185,7 @@ package struct KubeProxySyncGate: Sendable {
 
   /// Returns the time for which kube-proxy counts as absent after the request that has just failed.
   private mutating func takeAbsenceDuration(now: ContinuousClock.Instant) -> Duration {
-    guard let requestDeadline, now >= requestDeadline else { return Self.absenceLifetime }
+    guard let activeRequest, now >= activeRequest.deadline else { return Self.absenceLifetime }
     return remainingBackoff.popFirst() ?? Self.absenceLifetime
   }
 
@@ -219,7 +213,7 @@ package struct KubeProxySyncGate: Sendable {
         isIncluded = sync.end >= start - Self.watchSkew
       } else {
         // Without the metrics page, there will be no better evidence.
-        isIncluded = requestedPage == .metrics && sync.end >= start
+        isIncluded = activeRequest?.page == .metrics && sync.end >= start
       }
       // kube-proxy may receive the change slightly later than this speaker.
       if isIncluded, elapsed >= Self.watchSkew { wait.syncedFamilies.insert(family) }
@@ -255,7 +249,7 @@ package struct KubeProxySyncGate: Sendable {
   private func requestTime(for wait: Wait, now: ContinuousClock.Instant) -> ContinuousClock.Instant
   {
     // The duration of a sync is known only if the metrics were also read before it ended.
-    if requestedPage == .health, needsMetrics(wait) { return now }
+    if activeRequest?.page == .health, needsMetrics(wait) { return now }
     let times = wait.families.compactMap { family -> ContinuousClock.Instant? in
       guard let pause = history.pause else { return now }
       // The end of that sync stays on the health page for the whole pause.

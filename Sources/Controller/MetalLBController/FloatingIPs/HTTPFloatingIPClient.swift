@@ -87,12 +87,14 @@ final class HTTPFloatingIPClient: FloatingIPClient {
       for (name, value) in target.headers.sorted(by: { $0.key < $1.key }) {
         request.headers.replaceOrAdd(name: name, value: value)
       }
+      var tls = TLSConfiguration.makeClientConfiguration()
+      // NIOSSL verifies the chain, and `ServerNameCheck` verifies the name.
+      if probe?.requiredName != nil { tls.certificateVerification = .noHostnameVerification }
       if let authorities = target.caBundle {
-        var tls = TLSConfiguration.makeClientConfiguration()
         tls.trustRoots = .certificates(
           try NIOSSLCertificate.fromPEMBytes(Array(authorities.utf8)))
-        request.tlsConfiguration = tls
       }
+      request.tlsConfiguration = tls
       request.body = .bytes(ByteBuffer(bytes: try JSONEncoder().encode(call)))
       let response = try await httpClient.execute(request, timeout: Self.timeout)
       let body = try await response.body.collect(upTo: Self.maximumBodySize)
