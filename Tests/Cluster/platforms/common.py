@@ -3,12 +3,11 @@
 import contextlib
 import functools
 import json
-import socket
 
 from harness import NAMESPACE
 from harness.api import API_ERRORS, metallb_object, new_object
 from harness.commands import CommandError, run
-from harness.traffic import ip_version
+from harness.traffic import connect, ip_version
 from harness.waiting import wait_until
 
 FEATURES = "METALLB_ICMP_REPLIES=Enabled METALLB_RETURN_PATHS=Enabled METALLB_CONNECTION_HANDOVER=Enabled"
@@ -58,7 +57,7 @@ def exchange(connection):
 
 def wait_for_icmp_replies(addresses):
     def is_refused(address):
-        with contextlib.suppress(ConnectionRefusedError), socket.create_connection((address, 81), 2):
+        with contextlib.suppress(ConnectionRefusedError), connect(address, 81, 2):
             return False
         return True
 

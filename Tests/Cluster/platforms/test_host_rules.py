@@ -7,7 +7,6 @@ import itertools
 import pathlib
 import re
 import signal
-import socket
 import timeit
 
 import pytest
@@ -16,7 +15,7 @@ from harness.commands import attempt, network_namespace, run
 from harness.faults import changed, ip_entry, send, sysctl
 from harness.installation import Installation
 from harness.network import bring_up
-from harness.traffic import Streams, fetch, wait_until_serving
+from harness.traffic import Streams, connect, fetch, wait_until_serving
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.ci
@@ -77,18 +76,18 @@ def wait_for_ping(lab, host, address, *options, succeeds=True):
 
 def connection_error(lab, host, address, port=80, timeout=0.5):
     try:
-        with network_namespace(lab.netns(host)), socket.create_connection((address, port), timeout):
+        with network_namespace(lab.netns(host)), connect(address, port, timeout):
             return None
     except OSError as error:
         return type(error)
 
 
 def assert_refused(lab, host, address, port):
-    def connect():
+    def try_to_connect():
         assert connection_error(lab, host, address, port, timeout=20) is ConnectionRefusedError
 
     # If the first SYN were dropped, the client would repeat it after one second.
-    assert min(timeit.repeat(connect, number=1, repeat=5)) < 0.5
+    assert min(timeit.repeat(try_to_connect, number=1, repeat=5)) < 0.5
 
 
 def has_table(lab, node):

@@ -5,7 +5,6 @@ emulation.py describes the cluster. The tests of a kernel share one boot, and no
 
 import contextlib
 import platform
-import socket
 
 import pytest
 
@@ -13,7 +12,7 @@ from harness.commands import attempt, run
 from harness.control_plane import ControlPlane
 from harness.faults import changed, excluded, filtering
 from harness.network import on
-from harness.traffic import fetch
+from harness.traffic import connect, fetch
 from platforms import emulation
 from platforms.common import CONTROLLER, cached_mac, eventually, exchange, wait_for_icmp_replies
 from platforms.emulation import BOND, BRIDGE, CLUSTER, OVS, PLAIN, VLAN, VLAN_ON_BOND, VLAN_ON_BRIDGE, VRF, router
@@ -173,7 +172,7 @@ def test_connections_survive_a_handover_in_both_directions(guest):
 
     def connect_before_moving_to(node):
         eventually(lambda: has_rules(node), f"{node} has handover rules")
-        connections.extend(cleanup.enter_context(socket.create_connection((address, 7), 120)) for address in addresses)
+        connections.extend(cleanup.enter_context(connect(address, 7, 120)) for address in addresses)
         assert set(map(exchange, connections)) == {"x"}
 
     addresses = guest.expose(PLAIN)
@@ -217,5 +216,5 @@ def test_components_work_without_ipv6(guest_without_ipv6):
         wait_until_served(addresses)
         wait_for_icmp_replies(addresses)
         for port in 9120, 9121, 17473:
-            eventually(lambda: socket.create_connection((CLUSTER.addresses(11)[0], port), 5), f"port {port} is open").close()
+            eventually(lambda: connect(CLUSTER.addresses(11)[0], port, 5), f"port {port} is open").close()
         eventually(lambda: has_session(guest), "the router connects to the speaker")

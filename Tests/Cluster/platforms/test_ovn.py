@@ -7,7 +7,6 @@ a tunnel to the Service's endpoint, every node has a copy of that Pod, which rep
 import contextlib
 import json
 import pathlib
-import socket
 import sys
 import time
 
@@ -17,6 +16,7 @@ from harness import NAMESPACE
 from harness.commands import run
 from harness.faults import changed, excluded, filtering
 from harness.network import on
+from harness.traffic import connect
 from platforms import common
 from platforms.common import advertise, cached_mac, create_service, eventually, exchange, wait_for_icmp_replies
 
@@ -154,7 +154,7 @@ def expose(plane, name, address):
 
 
 def serving_node(address=WEB, source="", timeout=2):
-    with socket.create_connection((address, 80), timeout, (source, 0)) as connection:
+    with connect(address, 80, timeout, source) as connection:
         return exchange(connection)
 
 
@@ -210,7 +210,7 @@ def test_address_returns_to_a_rebooted_node_only_after_ovn_has_started(nodes):
 
 
 def test_address_and_connection_stay_while_the_speaker_is_replaced(nodes):
-    with socket.create_connection((WEB, 80), 30) as connection:
+    with connect(WEB, 80, 30) as connection:
         assert exchange(connection) == "node-1"
         with nodes[0].replacing_speaker():
             run(f"ip neighbour flush to {WEB}")
@@ -257,7 +257,7 @@ def test_handover_and_return_path_on_br_ex_need_local_gateway_mode(control_plane
         rule = f"dup to {nodes[0].address}"
         for node in nodes[1:]:
             eventually(lambda: rule in on(node.name, "nft list table ip metallb-handover"), f"{node.name} forwards packets")
-        connection = cleanup.enter_context(socket.create_connection((WEB, 80), 30))
+        connection = cleanup.enter_context(connect(WEB, 80, 30))
         assert exchange(connection) == "node-1"
         with excluded(control_plane, "node-1"):
             wait_until_served_by("node-2", "node-3")

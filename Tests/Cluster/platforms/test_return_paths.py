@@ -1,14 +1,13 @@
 """Tests that replies leave through the network that the request came from. See "Second network" in docs/development/lab.md."""
 
 import re
-import socket
 
 import pytest
 
 from harness.commands import attempt, network_namespace, run
 from harness.faults import excluded, ip_entry, link_down, sysctl
 from harness.installation import Installation
-from harness.traffic import Streams, fetch, wait_until_serving
+from harness.traffic import Streams, connect, fetch, wait_until_serving
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.release
@@ -77,7 +76,7 @@ def test_replies_of_host_rules_use_the_return_path(lab):
         with network_namespace(lab.netns("remote-client")):
             wait_until(lambda: attempt(f"ping -c1 -W1 {address}").returncode == 0, f"{address} responds to ping", 60)
             with pytest.raises(ConnectionRefusedError):
-                socket.create_connection((address, 81), 2)
+                connect(address, 81, 2)
 
 
 def test_connections_that_are_handed_over_keep_their_return_path(lab, installation):

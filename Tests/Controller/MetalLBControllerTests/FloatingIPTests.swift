@@ -250,8 +250,8 @@ private final class RecordingEndpoint: FloatingIPClient {
     try run(
       [
         "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
-        "-nodes", "-days", "1", "-subj", "/CN=localhost", "-addext",
-        "subjectAltName=DNS:localhost,IP:127.0.0.1", "-keyout", "tls.key", "-out", "tls.crt",
+        "-nodes", "-days", "1", "-subj", "/CN=hook", "-addext",
+        "subjectAltName=IP:127.0.0.1", "-keyout", "tls.key", "-out", "tls.crt",
       ], in: directory)
     try Data("secret\n".utf8).write(to: directory.appending(path: "token"))
     let output = Pipe()
@@ -290,9 +290,15 @@ private final class RecordingEndpoint: FloatingIPClient {
     #expect(await endpoint.send(call, to: target) == .failed(status: 502))
     target.headers = [:]
     #expect(await endpoint.send(call, to: target) == .failed(status: 401))
+    var misnamed = target
+    misnamed.url = "https://localhost:\(port)/"
+    let mismatch = """
+      the server's certificate does not match localhost: it is valid for 127.0.0.1; use a listed name for the server, \
+      or add this name to the certificate
+      """
+    #expect(await endpoint.send(call, to: misnamed) == .failed(mismatch))
     target.caBundle = nil
-    let cause =
-      #"the server's certificate "localhost" is signed by an unknown authority, "localhost""#
+    let cause = #"the server's certificate "hook" is signed by an unknown authority, "hook""#
     #expect(await endpoint.send(call, to: target) == .failed(cause))
     let moves = try String(contentsOf: directory.appending(path: "moves"), encoding: .utf8)
     #expect(moves == "\(Self.address) a cloud://1\n\(Self.address) b cloud://1 a\n")
