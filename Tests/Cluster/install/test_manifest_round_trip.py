@@ -6,7 +6,6 @@ import signal
 import pytest
 
 from harness import NAMESPACE, UPSTREAM, guide
-from harness.api import API_ERRORS, metallb_object
 from harness.commands import Background
 from harness.faults import send
 from harness.round_trip import RoundTrip
@@ -38,15 +37,10 @@ class ManifestRoundTrip(RoundTrip):
         shutil.copy(UPSTREAM / MANIFESTS[origin], directory / "upstream.yaml")
         self.run("kubectl apply -f upstream.yaml")
         if origin == "operator":
-            self._create(metallb_object("MetalLB", "metallb", bgpBackend="native"))
-            self.run(f"kubectl -n {NAMESPACE} wait --for=condition=Available metallb/metallb --timeout=4m")
+            self.create_upstream_resource()
         self.wait_for_pods()
-        self._create(metallb_object("L2Advertisement", "probe"), dry_run="All")
         self.services = self.serve()
         self.original = self.record()
-
-    def _create(self, item, **options):
-        wait_until(lambda: self.api.apply(item, **options) or True, "upstream's webhook responds", 240, 1, API_ERRORS)
 
     def follow(self, page, *headings):
         for heading in headings:

@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from harness import NAMESPACE, UPSTREAM
-from harness.api import API_ERRORS, metallb_object, schemaless_crd
+from harness.api import schemaless_crd
 from harness.commands import run
 from harness.installers import OPERATOR
 from harness.prometheus import HTTPS, MONITORING_API, MONITORING_KINDS, DiscoveringPrometheus, alert, pod_monitor, service_monitor
@@ -110,9 +110,7 @@ def test_from_the_operator(trip):
         {enable_monitors}
         kubectl -n {NAMESPACE} create rolebinding scraper --clusterrole=view --serviceaccount={ACCOUNT}""")
     trip.wait_for_pods()
-    resource = metallb_object("MetalLB", "metallb", bgpBackend="native")
-    wait_until(lambda: trip.api.apply(resource) or True, "upstream's webhook responds", 240, 1, API_ERRORS)
-    trip.run(f"kubectl -n {NAMESPACE} wait --for=condition=Available metallb/metallb --timeout=4m")
+    trip.create_upstream_resource()
     before = observe(trip)
     assert before["service-job"] == {"speaker"}
     assert {name: variable in line for name, line in preview(trip).items()} == {
