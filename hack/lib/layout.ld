@@ -11,7 +11,8 @@ OVERWRITE_SECTIONS {
     *(.text.$s6Layer2* .text.$s15Layer2Transport*)
     /* A profile shows neither the functions without a symbol, nor the implementations for other processors. */
     *(.iplt .text..L*)
-    *libc.a:mem*(.text .text.*) *libc.a:strlen*(.text .text.*)
+    *libc.a:mem*(.text .text.*) *libc.a:str*cmp*(.text .text.*) *libc.a:strlen*(.text .text.*)
+    *libm*.a:s_ceil*(.text .text.*) *libm*.a:s_floor*(.text .text.*)
     *libcrypto.a:*-aesv8*(.text) *libcrypto.a:*-vpaes*(.text) *libcrypto.a:*gcm*(.text) *libcrypto.a:*ghash*(.text)
     /* The functions in function-order.gz come first, and `locked_code_end` is one of them. The rest are grouped by module and type.
        By default, a shared specialization would be in the first module that uses it, even if a process never runs that module. */

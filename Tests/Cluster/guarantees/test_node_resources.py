@@ -1,14 +1,15 @@
 """Tests the speaker with a low memory limit, a slow disk, a full log pipe, and hundreds of cores."""
 
 import fcntl
+import gzip
 import json
 import os
 import re
 
 import pytest
 
-from harness import BINARIES, RELEASE_BINARIES
-from harness.commands import Background
+from harness import BINARIES, RELEASE_BINARIES, ROOT
+from harness.commands import Background, run
 from harness.limits import SmallNode, disk_waits, many_cores
 from harness.speakers import SmallCluster, SpeakerNetwork, create_configuration, descriptor_count, find_owners, process_status
 from harness.waiting import wait_until
@@ -78,6 +79,19 @@ def test_bfd_gossip_and_arp_do_not_wait_for_the_disk(network):
             assert waiting, "no pages were evicted"
             time_critical = {"bfd", "gossip", "layer2"}
             assert time_critical <= before.keys() - waiting, "the function order may be stale: run hack/bench function-order"
+
+
+@pytest.mark.release
+@pytest.mark.needs("release-build")
+def test_time_critical_libc_functions_are_locked_for_every_processor():
+    """glibc selects an implementation at startup, and the profile has only the one for Valgrind's processor."""
+    order = gzip.decompress((ROOT / "hack/lib/function-order.gz").read_bytes()).decode()
+    prefixes = tuple(re.findall(r"^(__[a-z\d]+_)(?:avx|fma|sse)", order.partition("locked_code_end")[0], re.MULTILINE))
+    assert prefixes
+    symbols = re.findall(r"^(\w+) [tT] (\w+)$", run(f"nm --no-sort {RELEASE}.debug"), re.MULTILINE)
+    addresses = {name: int(address, 16) for address, name in symbols}
+    locked = range(addresses["locked_code_start"], addresses["locked_code_end"])
+    assert [name for name, address in addresses.items() if name.startswith(prefixes) and address not in locked] == []
 
 
 @pytest.mark.release
