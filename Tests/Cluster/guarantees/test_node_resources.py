@@ -96,6 +96,7 @@ def test_time_critical_libc_functions_are_locked_for_every_processor():
 
 @pytest.mark.release
 @pytest.mark.needs("release-build")
+@pytest.mark.timeout(1800)  # On a busy machine, creating the Services can take ten minutes.
 def test_memory_does_not_peak_while_several_speakers_write_thousands_of_statuses(network):
     with SmallCluster(network, RELEASE, services=5000) as cluster, network.start_speaker(RELEASE, 1) as speaker:
         for kind in "ServiceL2Status", "ServiceBGPStatus":
