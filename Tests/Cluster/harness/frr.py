@@ -9,9 +9,6 @@ from harness import ROOT
 from harness.aliases import Argument, StrPath
 from harness.commands import Background, run
 
-# The directory that hack/lib/frr-root creates.
-NEWER_FRR = ROOT / ".build/programs/frr"
-
 _ENTER = """root=$(realpath "$1") directory=$2; shift 2
 for path in run etc/frr var/tmp var/lib var/log; do mount -t tmpfs none "$root/$path"; done
 mkdir -m 777 "$root"/{run,var/lib,var/log}/frr
@@ -26,6 +23,11 @@ for daemon in mgmtd zebra staticd bfdd bgpd; do [ ! -e $daemon ] || ./$daemon -d
 echo all daemons run
 sleep infinity
 """
+
+
+def frr_root(suite: str) -> pathlib.Path:
+    """Returns the directory that hack/lib/frr-root creates for a Debian release."""
+    return ROOT / f".build/programs/frr-{suite}"
 
 
 class FRR(contextlib.ExitStack):

@@ -11,6 +11,7 @@ import yaml
 
 from harness import BINARIES, ROOT, UPSTREAM
 from harness.commands import attempt, run
+from harness.frr import frr_root
 from harness.installers import pod_spec
 from harness.lab import Lab
 
@@ -65,7 +66,8 @@ def _collect_layers(directory):
         "metallb": UPSTREAM,
         "operator": UPSTREAM / "operator",
         "frr-k8s": UPSTREAM / "frr-k8s",
-        "frr": ROOT / ".build/programs/frr",
+        # Upstream's sidecars need FRR 10.4, which no stable Debian has (see findings/vtysh-show-discards-concurrent-changes.sh).
+        "frr": frr_root("forky"),
     }
     directory.mkdir()
     for layer, source in sources.items():

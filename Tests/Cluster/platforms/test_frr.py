@@ -6,16 +6,16 @@ import pytest
 
 from harness import ROOT
 from harness.commands import attempt, run
-from harness.frr import FRR, NEWER_FRR
+from harness.frr import FRR, frr_root
 from harness.traffic import repeating
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.release
-needs_newer_frr = pytest.mark.needs("newer-frr")
 
+NEWER_VERSIONS = [(suite, frr_root(suite), pytest.mark.needs(f"frr:{suite}")) for suite in ("trixie", "forky")]
 CONFIGURATIONS = [
     pytest.param(root, file, id=f"{name}-{file.stem}", marks=pytest.mark.ci if (root, file.stem) == ("/", "overrides") else needs)
-    for name, root, needs in [("installed", "/", []), ("newer", NEWER_FRR, needs_newer_frr)]
+    for name, root, needs in [("installed", "/", []), *NEWER_VERSIONS]
     for file in sorted((ROOT / "Tests/Speaker/FRRTests/Golden").glob("*.conf"))
 ]
 
@@ -38,11 +38,11 @@ def test_applying_a_configuration_again_changes_nothing(root, file):
         assert frr.vtysh("-c", "show running-config") == applied
 
 
-@needs_newer_frr
+@pytest.mark.needs("frr:trixie")
 @pytest.mark.parametrize("path", ["livez", "metrics"])
 def test_polling_during_a_reload_loses_no_prefix_list(control_plane, path):
     count = 250
-    with FRR(NEWER_FRR) as frr:
+    with FRR(frr_root("trixie")) as frr:
         exporter = ["metallb", "frr-metrics", "--metrics-bind-address=127.0.0.1", f"--sockets={frr.directory}"]
         control_plane.start("exporter", exporter)
         request = ["curl", "-fk", "-H", "Authorization: Bearer admin", f"https://127.0.0.1:9121/{path}"]
