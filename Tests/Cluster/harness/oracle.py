@@ -86,10 +86,10 @@ class Oracle:
         eventually(compare, "all reports are clean")
 
     @contextlib.contextmanager
-    def harmless(self, *services: str, moving: str = "") -> Iterator[list[JSONObject]]:
+    def harmless(self, *services: str) -> Iterator[list[JSONObject]]:
         """Runs the commands throughout a block. None may call a Service broken, unless the client loses a packet meanwhile.
 
-        The Service `moving` may lack an owner. Yields a list that receives the reports that were checked.
+        Yields a list that receives the reports that were checked.
         """
         addresses = [address for service in services for address in self._lab.api.wait_for_addresses(service)]
         # Without probes, no successful connection can outweigh a wrong conclusion.
@@ -114,9 +114,7 @@ class Oracle:
             if "checks" in report:
                 assert report["result"] != "broken", f"{command}: {findings(report)}"
             else:
-                ownerless = [problem.get("object") for problem in report.get("problems", []) if problem["reason"] == "NoOwner"]
-                expected = ownerless.count(f"service default/{moving}")
-                assert report.get("services", {}).get("notAnnounced", 0) <= expected, f"{command}: {report['problems']}"
+                assert not report.get("services", {}).get("notAnnounced"), f"{command}: {report['problems']}"
 
         # The interval keeps the commands within the speakers' query limit.
         with repeating(sample, 0.75):

@@ -285,9 +285,7 @@ def test_random_events(lab, cluster, seconds, request):
     rounds = random_rounds(cluster, generator, halfway)
     while time.monotonic() < halfway + seconds / 2 or len(samples) < 4:
         events, condition = next(rounds)
-        # The address of `local` follows its Pod. A node whose watch is interrupted learns late that it has become the owner.
-        is_pod_replaced = condition and condition[0] == cluster.deleted_pod
-        with oracle.harmless(next(explained), moving="local" if is_pod_replaced else "") as reports:
+        with oracle.harmless(next(explained)) as reports:
             cluster.apply(*events, during=condition)
         report_count += len(reports)
         if time.monotonic() > halfway:
