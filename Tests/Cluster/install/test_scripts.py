@@ -155,6 +155,7 @@ def test_release_build_links_a_modified_glibc(isolation, workstation, tmp_path):
     (tmp_path / "Package.swift").write_text(f"// swift-tools-version:6.0\nimport PackageDescription\n{package}")
     source = """import Glibc
         @_cdecl("__wrap_pthread_create") public func requiredByTheLinkerFlags() {}
+        @_cdecl("__wrap___sched_cpucount") public func processorCount() -> CInt { 1 }
         puts(strerror(ENOENT))"""
     run("install -D /dev/stdin Sources/metallb/main.swift", input=source, cwd=tmp_path)
     assert run('"$(hack/build)"', cwd=tmp_path) == "No such file or directory\n"
