@@ -99,14 +99,10 @@ class RoundTrip(Installation):
                     self.run(script[:end])
             self.run(script)
 
-    def wait_for_webhook(self, kind: str) -> None:
+    def wait_for_webhook(self, kind: str = "L2Advertisement") -> None:
         """Upstream's Pods are ready before their webhooks listen, which need a certificate from the kubelet."""
         item = metallb_object(kind, "metallb")
         wait_until(lambda: self.api.apply(item, dry_run="All") or True, "upstream's webhook responds", 240, 1, API_ERRORS)
-
-    def create_layer2_pool(self) -> None:
-        self.wait_for_webhook("L2Advertisement")
-        super().create_layer2_pool()
 
     def create_upstream_resource(self) -> None:
         """Makes upstream's operator deploy the native backend."""

@@ -66,8 +66,7 @@ def _collect_layers(directory):
         "metallb": UPSTREAM,
         "operator": UPSTREAM / "operator",
         "frr-k8s": UPSTREAM / "frr-k8s",
-        # Upstream's sidecars need FRR 10.4, which no stable Debian has (see findings/vtysh-show-discards-concurrent-changes.sh).
-        "frr": frr_root("forky"),
+        "frr": frr_root(run('. hack/lib/versions; echo "$FRR_SUITE"').strip()),
     }
     directory.mkdir()
     for layer, source in sources.items():
