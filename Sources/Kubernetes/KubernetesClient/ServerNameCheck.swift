@@ -1,5 +1,6 @@
+package import AsyncHTTPClient
 internal import ErrorText
-package import NIOCore
+internal import NIOCore
 internal import NIOHTTP2
 internal import NIOSSL
 internal import NetworkAddresses
@@ -28,11 +29,31 @@ package enum ServerNameCheck {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {}
   }
 
-  /// Closes the channel and fails unless the certificate lists the name. Call this on the channel's event loop.
+  private typealias Initializer = @Sendable (any Channel) -> EventLoopFuture<Void>
+
+  /// Replaces NIOSSL's name check with this one. NIOSSL still verifies the chain.
   ///
-  /// - Parameter name: The expected name, or `nil` to accept any server.
-  package static func require(_ name: String?, on channel: any Channel) -> EventLoopFuture<Void> {
-    guard let name else { return channel.eventLoop.makeSucceededVoidFuture() }
+  /// - Parameters:
+  ///   - name: The expected name, or `nil` to leave the options unchanged.
+  ///   - options: The finished options of a client. Their connection initializers run after the check.
+  package static func require(_ name: String?, in options: inout HTTPClient.Configuration) {
+    guard let name else { return }
+    func checking(before next: Initializer?) -> Initializer {
+      return { channel in
+        check(name, on: channel).flatMap {
+          next?(channel) ?? channel.eventLoop.makeSucceededVoidFuture()
+        }
+      }
+    }
+    options.tlsConfiguration?.certificateVerification = .noHostnameVerification
+    options.http1_1ConnectionDebugInitializer = checking(
+      before: options.http1_1ConnectionDebugInitializer)
+    options.http2ConnectionDebugInitializer = checking(
+      before: options.http2ConnectionDebugInitializer)
+  }
+
+  /// Closes the channel and fails unless the certificate lists the name. Call this on the channel's event loop.
+  private static func check(_ name: String, on channel: any Channel) -> EventLoopFuture<Void> {
     let pipeline = channel.pipeline.syncOperations
     let certificate = try? pipeline.nioSSL_peerCertificate()
     let names = certificate.map { CertificateNames($0) } ?? CertificateNames()

@@ -52,21 +52,16 @@ final class ConnectionPool: Sendable {
     self.tls = tls
     var options = options
     options.tlsConfiguration = tls
-    // NIOSSL verifies the chain, and `ServerNameCheck` verifies the name.
-    if requiredName != nil {
-      options.tlsConfiguration?.certificateVerification = .noHostnameVerification
-    }
     options.http1_1ConnectionDebugInitializer = { [history] channel in
       history.hasConnected.store(true, ordering: .relaxed)
-      return ServerNameCheck.require(requiredName, on: channel)
-        .flatMap { Transport.enableKeepalive(channel) }
+      return Transport.enableKeepalive(channel)
         .flatMapThrowing { try RequestHeadCoalescer.add(to: channel) }
     }
     options.http2ConnectionDebugInitializer = { [history] channel in
       history.hasConnected.store(true, ordering: .relaxed)
-      return ServerNameCheck.require(requiredName, on: channel)
-        .flatMapThrowing { try ConnectionHealthCheck.add(to: channel) }
+      return channel.eventLoop.makeCompletedFuture { try ConnectionHealthCheck.add(to: channel) }
     }
+    ServerNameCheck.require(requiredName, in: &options)
     httpClient = HTTPClient(
       eventLoopGroup: EventLoopTaskExecutor.shared.loop, configuration: options)
   }
@@ -138,6 +133,9 @@ final class Transport: Sendable {
 
   /// Enables TCP keepalive. The kernel then detects a dead connection within 30 seconds, so a watch on that
   /// connection fails instead of hanging.
+  ///
+  /// The probes are frequent because a watch sends nothing else. If a NAT forgets the connection, as the node does when
+  /// it briefly loses its address, events stop arriving until the server resets the connection in reply to a probe.
   fileprivate static func enableKeepalive(_ channel: any Channel) -> EventLoopFuture<Void> {
     #if canImport(Darwin)
       let idleTime = TCP_KEEPALIVE
@@ -145,8 +143,8 @@ final class Transport: Sendable {
       let idleTime = TCP_KEEPIDLE
     #endif
     let options: [(NIOBSDSocket.Option, Int)] = [
-      (.init(rawValue: idleTime), 15), (.init(rawValue: TCP_KEEPINTVL), 5),
-      (.init(rawValue: TCP_KEEPCNT), 3),
+      (.init(rawValue: idleTime), 2), (.init(rawValue: TCP_KEEPINTVL), 2),
+      (.init(rawValue: TCP_KEEPCNT), 13),
     ]
     let settings = options.map { channel.setOption(.tcpOption($0), value: $1) }
     return .andAllSucceed(

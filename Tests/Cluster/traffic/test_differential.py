@@ -109,6 +109,7 @@ def measure(lab, implementation, event):
 
     cluster = lab.share(CLUSTERS[implementation])
     runs = [cluster.measure(event) for _ in range(3 if is_random(event) else 1)]
+    print("row:", event, *combine(max).values())
     if IS_RECORDING:
         record(implementation, event, combine(max))
     return combine(statistics.median)

@@ -46,9 +46,8 @@ class Cluster(contextlib.ExitStack):
         self.lab = lab = installation.lab
         # Without a readiness probe, a faulty Pod remains an endpoint.
         installation.deploy("tenant", readinessProbe=None, resources={})
-        tenant = installation.expose("tenant", "layer2", app="tenant") + installation.expose(
-            "local", "layer2", "Local", app="tenant"
-        )
+        tenant = installation.expose("tenant", "layer2", app="tenant")
+        self.tenant_local = installation.expose("local", "layer2", "Local", app="tenant")
         layer2_local = installation.expose("web-local", "layer2", "Local")
         routed_cluster = installation.expose("routed-cluster", "bgp", "Cluster")
         self.by_policy = {"Cluster": services.layer2 + routed_cluster, "Local": layer2_local + services.routed}
@@ -59,7 +58,7 @@ class Cluster(contextlib.ExitStack):
             self.callback(lab.api.delete, "Service", "second")
         self.routed = services.routed + routed_cluster
         self.bystanders = self.by_policy["Cluster"] + self.by_policy["Local"]
-        self.addresses = self.bystanders + tenant
+        self.addresses = self.bystanders + tenant + self.tenant_local
         lab.wait_for_routes(self.routed)
         wait_until_serving(self.bystanders)
         time.sleep(5)  # Gossip has to spread the new interfaces.
@@ -101,6 +100,9 @@ class Cluster(contextlib.ExitStack):
 
     @contextlib.contextmanager
     def deleted_pod(self, node):
+        # Deleting the owner's Pod would move an address, which is not harmless while an event cuts a speaker off.
+        if node == self.lab.default_owner(self.tenant_local[0]):
+            node = next(other for other in self.lab.nodes if other != node)
         run(f"kubectl delete pods -l app=tenant --field-selector spec.nodeName={node} --grace-period=1")
         yield
         run("kubectl rollout status deployment/tenant --timeout=3m")
@@ -215,6 +217,22 @@ def test_a_fixed_sequence_of_events(cluster, installation, services):
     cluster.apply((cluster.slow_api_server, 2), during=(cluster.admit_only_client, "forward", "drop"))
     cluster.apply((installation.replace_speakers, node))
     cluster.apply((cluster.carrier_loss, node, "eth0", 0.2), during=(cluster.full_accept_queue, node))
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("networks", [1])
+def test_watches_resume_soon_after_nodes_lose_their_addresses(cluster, installation, lab):
+    """The nodes forget their masqueraded connections to the API server. A new Service needs the controller and a speaker."""
+    installation.expose("before", "layer2")  # Restarts the keepalive timers.
+    for node in lab.nodes:
+        cluster.address_loss(node, "eth0", 0.2)
+    installation.create_service("after", "layer2")
+
+    def is_announced():
+        ingress = lab.api.get("Service", "after")["status"]["loadBalancer"].get("ingress")
+        return ingress and lab.responders(ingress[0]["ip"])
+
+    wait_until(is_announced, "a node announces the new Service", 10)
 
 
 def random_rounds(cluster, generator, halfway):

@@ -55,52 +55,54 @@ final class HTTPFloatingIPClient: FloatingIPClient {
   private static let timeout = TimeAmount.seconds(10)
   private static let maximumBodySize = 16 * 1024
 
-  /// The clients by the name that they require in the server's certificate.
-  private let clients = Mutex<[String?: HTTPClient]>([:])
+  /// What a client requires of the server's certificate.
+  private struct Trust: Hashable {
+    var name: String?
+    var caBundle: String?
+  }
+
+  private let clients = Mutex<[Trust: HTTPClient]>([:])
 
   deinit {
     for client in clients.withLock({ $0 }).values { _ = client.shutdown() }
   }
 
-  private func client(requiring name: String?) -> HTTPClient {
+  private func client(for trust: Trust, tls: TLSConfiguration) -> HTTPClient {
     clients.withLock { clients in
-      if let client = clients[name] { return client }
+      if let client = clients[trust] { return client }
       var options = HTTPClient.Configuration(
         redirectConfiguration: .disallow, timeout: .init(connect: .seconds(5)))
       options.connectionPool.retryConnectionEstablishment = false
-      options.http1_1ConnectionDebugInitializer = { ServerNameCheck.require(name, on: $0) }
-      options.http2ConnectionDebugInitializer = { ServerNameCheck.require(name, on: $0) }
+      options.tlsConfiguration = tls
+      ServerNameCheck.require(trust.name, in: &options)
       let client = HTTPClient(
         eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: options)
-      clients[name] = client
+      clients[trust] = client
       return client
     }
   }
 
   func send(_ call: FloatingIPRequest, to target: FloatingIPTarget) async -> FloatingIPResponse {
     let probe = ConnectionProbe(url: target.url)
-    let httpClient = client(requiring: probe?.requiredName)
-    var request = HTTPClientRequest(url: target.url)
+    let trust = Trust(name: probe?.requiredName, caBundle: target.caBundle)
+    var tls = TLSConfiguration.makeClientConfiguration()
     do {
+      var request = HTTPClientRequest(url: target.url)
       request.method = .POST
       request.headers.add(name: "Content-Type", value: "application/json")
       for (name, value) in target.headers.sorted(by: { $0.key < $1.key }) {
         request.headers.replaceOrAdd(name: name, value: value)
       }
-      var tls = TLSConfiguration.makeClientConfiguration()
-      // NIOSSL verifies the chain, and `ServerNameCheck` verifies the name.
-      if probe?.requiredName != nil { tls.certificateVerification = .noHostnameVerification }
       if let authorities = target.caBundle {
         tls.trustRoots = .certificates(
           try NIOSSLCertificate.fromPEMBytes(Array(authorities.utf8)))
       }
-      request.tlsConfiguration = tls
       request.body = .bytes(ByteBuffer(bytes: try JSONEncoder().encode(call)))
-      let response = try await httpClient.execute(request, timeout: Self.timeout)
+      let response = try await client(for: trust, tls: tls).execute(request, timeout: Self.timeout)
       let body = try await response.body.collect(upTo: Self.maximumBodySize)
       return Self.parseResponse(statusCode: Int(response.status.code), body: Array(buffer: body))
     } catch {
-      let cause = await probe?.describe(error, tls: request.tlsConfiguration)
+      let cause = await probe?.describe(error, tls: tls)
       return .failed(cause ?? error.plainText)
     }
   }
