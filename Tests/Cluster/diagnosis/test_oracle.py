@@ -175,6 +175,8 @@ def test_explain_names_a_speaker_that_does_not_respond(lab, installation, oracle
         expect_only_problem(oracle, "SpeakerUnresponsive", NODE)
         oracle.check(service)
     oracle.check_recovery(service)
+    # After a pause of more than 30 s, the kubelet reports that its container runtime is down, until its next status update.
+    run(f"kubectl wait --for=condition=Ready node/{NODE} --timeout=1m")
 
 
 def test_conflict_ends_when_the_other_host_leaves(lab, oracle):
