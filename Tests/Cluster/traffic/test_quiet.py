@@ -18,6 +18,7 @@ import time
 import pytest
 
 from harness import faults
+from harness.api import ingress_addresses
 from harness.commands import Background, run
 from harness.faults import SECOND_ADDRESS
 from harness.installation import advertised_pool
@@ -229,8 +230,8 @@ def test_watches_resume_soon_after_nodes_lose_their_addresses(cluster, installat
     installation.create_service("after", "layer2")
 
     def is_announced():
-        ingress = lab.api.get("Service", "after")["status"]["loadBalancer"].get("ingress")
-        return ingress and lab.responders(ingress[0]["ip"])
+        addresses = ingress_addresses(lab.api.get("Service", "after"))
+        return addresses and lab.responders(addresses[0])
 
     wait_until(is_announced, "a node announces the new Service", 10)
 

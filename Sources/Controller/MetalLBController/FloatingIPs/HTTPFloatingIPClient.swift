@@ -55,7 +55,7 @@ final class HTTPFloatingIPClient: FloatingIPClient {
   private static let timeout = TimeAmount.seconds(10)
   private static let maximumBodySize = 16 * 1024
 
-  /// What a client requires of the server's certificate.
+  /// The name and the CAs that a client uses to verify the server's certificate.
   private struct Trust: Hashable {
     var name: String?
     var caBundle: String?
