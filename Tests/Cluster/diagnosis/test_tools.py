@@ -11,7 +11,7 @@ import pytest
 
 from harness import BINARIES, NAMESPACE
 from harness.api import new_object
-from harness.commands import Background, CommandError, run
+from harness.commands import Background, run
 from harness.faults import address_on, filtering, link_down, send
 from harness.installation import Installation
 from harness.traffic import wait_until_serving
@@ -110,8 +110,7 @@ def test_address_stays_and_explain_names_the_node_after_nftables_flush(lab, inst
     send(signal.SIGTERM, lab.processes(owner, "kube-proxy"))
     wait_until_serving([lab.address()])
     # If the webhook server runs on that node, the flush has also broken its connections to the API server.
-    dry_run = "kubectl apply --dry-run=server -f $LAB_ROUTER_MANIFEST"
-    wait_until(lambda: run(dry_run), "the webhooks admit changes again", tolerating=CommandError)
+    lab.api.wait_for_webhook()
 
 
 def test_peers_reports_wrong_asn_and_the_recovery(lab, cli):

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator
 
 from harness import NAMESPACE, ROOT, guide
 from harness.aliases import JSONObject
-from harness.api import API_ERRORS, condition, metallb_object
+from harness.api import condition, metallb_object
 from harness.commands import Background, attempt, run
 from harness.installation import CONFIGURATION_KINDS, Installation, Services
 from harness.installers import CLUSTER_KINDS, NAMESPACED_KINDS, objects
@@ -99,14 +99,9 @@ class RoundTrip(Installation):
                     self.run(script[:end])
             self.run(script)
 
-    def wait_for_webhook(self, kind: str = "L2Advertisement") -> None:
-        """Upstream's Pods are ready before their webhooks listen, which need a certificate from the kubelet."""
-        item = metallb_object(kind, "metallb")
-        wait_until(lambda: self.api.apply(item, dry_run="All") or True, "upstream's webhook responds", 240, 1, API_ERRORS)
-
     def create_upstream_resource(self) -> None:
         """Makes upstream's operator deploy the native backend."""
-        self.wait_for_webhook("MetalLB")
+        self.api.wait_for_webhook("MetalLB")
         self.api.apply(metallb_object("MetalLB", "metallb", bgpBackend="native"))
         self.run(f"kubectl -n {NAMESPACE} wait --for=condition=Available metallb/metallb --timeout=4m")
 

@@ -48,7 +48,7 @@ class ChartTrip(RoundTrip):
     def install_upstream(self):
         self.run(f"helm install metallb upstream.tgz -n {NAMESPACE} -f upstream-values.yaml")
         self.wait_for_pods()
-        self.wait_for_webhook()
+        self.api.wait_for_webhook()
 
     def kill(self, page, heading, once_created):
         """Starts a section, and kills it as soon as Helm has created an object of the kind `once_created`."""
@@ -199,7 +199,7 @@ def test_argo_cd_migrates_and_returns_with_one_commit_each(trip, repository, bac
     }
     api.apply(new_object("argoproj.io/v1alpha1", "Application", "metallb-chart", "argocd", spec=spec))
     commit(UPSTREAM / "chart")
-    trip.wait_for_webhook()
+    trip.api.wait_for_webhook()
     services = trip.serve()
     recorded = trip.record()
     old_crds = crds()

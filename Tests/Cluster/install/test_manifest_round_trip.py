@@ -39,7 +39,7 @@ class ManifestRoundTrip(RoundTrip):
         if origin == "operator":
             self.create_upstream_resource()
         self.wait_for_pods()
-        self.wait_for_webhook()
+        self.api.wait_for_webhook()
         self.services = self.serve()
         self.original = self.record()
 
