@@ -33,6 +33,11 @@ private func runToConvergence(_ simulation: inout SpeakerSimulation, within limi
     #expect(comparisonCount > 0)
   }
 
+  /// A probe starts half a second before the network heals, and causes a suspicion seven seconds later.
+  @Test func `A cluster becomes quiet after a probe that outlasts the fault`() throws {
+    _ = try FaultScenario.run(seed: 2_080_800_109)
+  }
+
   @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `The addresses of a crashed node fail over within two seconds`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)

@@ -185,7 +185,8 @@ package struct FaultScenario {
       simulation.run(for: .seconds(3))
       let nodes = Array(0..<simulation.nodeCount)
       let isMembershipComplete = nodes.allSatisfy { simulation.nodesThatCountAsMember($0) == nodes }
-      if simulation.hasExpectedOwners, isMembershipComplete, !simulation.hasSuspicions { return }
+      let isGossipSettled = !simulation.hasSuspicions && !simulation.hasUnansweredPings
+      if simulation.hasExpectedOwners, isMembershipComplete, isGossipSettled { return }
     }
     throw violation("did not last: \(simulation.ownershipSummary)")
   }

@@ -231,6 +231,16 @@ package struct SpeakerSimulation {
   /// Whether a running speaker suspects another one.
   var hasSuspicions: Bool { speakers.contains { $0.runState == .running && $0.hasSuspects } }
 
+  /// Whether a running speaker's gossip ping has timed out, and may become a suspicion at the probe's deadline. After a
+  /// fault, the local health score extends that deadline to as many as eight probe intervals.
+  var hasUnansweredPings: Bool {
+    speakers.contains { speaker in
+      let timers = speaker.timerGenerations
+      let awaitsOnlyDeadline = timers[.probeDeadline] != nil && timers[.probeTimeout] == nil
+      return speaker.runState == .running && awaitsOnlyDeadline
+    }
+  }
+
   /// Whether a node's process is shutting down.
   package func isTerminating(_ node: Int) -> Bool {
     speakers[node].runState == .running && speakers[node].isTerminating
