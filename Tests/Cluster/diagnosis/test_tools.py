@@ -110,7 +110,7 @@ def test_address_stays_and_explain_names_the_node_after_nftables_flush(lab, inst
     send(signal.SIGTERM, lab.processes(owner, "kube-proxy"))
     wait_until_serving([lab.address()])
     # If the webhook server runs on that node, the flush has also broken its connections to the API server.
-    lab.api.wait_for_webhook()
+    lab.api.wait_for_webhook(timeout=120)
 
 
 def test_peers_reports_wrong_asn_and_the_recovery(lab, cli):

@@ -186,10 +186,10 @@ class API:
         specs = [definition["spec"] for definition in self.list("CustomResourceDefinition")]
         wait_until(lambda: all(map(is_served, specs)), "the CRDs are served", tolerating=API_ERRORS)
 
-    def wait_for_webhook(self, kind: str = "L2Advertisement") -> None:
+    def wait_for_webhook(self, kind: str = "L2Advertisement", timeout: float = 240) -> None:
         """Waits until a dry run is admitted. Upstream's Pods are ready before the kubelet delivers their certificate."""
         item = metallb_object(kind, "metallb")
-        wait_until(lambda: self.apply(item, dry_run="All") or True, f"the webhook for {kind} responds", 240, 1, API_ERRORS)
+        wait_until(lambda: self.apply(item, dry_run="All") or True, f"the webhook for {kind} responds", timeout, 1, API_ERRORS)
 
     def wait_for_addresses(self, service: str, namespace: str | None = None) -> builtins.list[str]:
         return wait_until(lambda: ingress_addresses(self.get("Service", service, namespace)), f"{service} has an address")
