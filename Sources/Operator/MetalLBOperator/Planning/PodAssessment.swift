@@ -11,28 +11,41 @@ struct PodAssessment: Sendable, Hashable {
 
   init() {}
 
-  /// - Parameter unreadyNodes: The names of the Pods' nodes that are not ready or no longer exist.
-  init(_ workload: LiveWorkload, pods: [Pod], unreadyNodes: Set<String>) {
+  /// - Parameters:
+  ///   - pods: The workload's Pods, without leftovers.
+  ///   - unreadyNodes: The names of the Pods' nodes that are not ready or no longer exist.
+  init(_ workload: LiveWorkload, pods: [Pod], unreadyNodes: Set<String>, now: Timestamp) {
     let reachable = pods.filter { !unreadyNodes.contains($0.spec?.nodeName ?? "") }
       .sorted { $0.metadata.name < $1.metadata.name }
     self.unreadyNodes = unreadyNodes.sorted()
-    cause = reachable.first { !$0.isReady && $0.metadata.deletionTimestamp == nil }.map(Self.cause)
+    let revision = Self.currentRevision(of: workload, pods: pods)
+    let unready = reachable.filter { !$0.isReady && $0.metadata.deletionTimestamp == nil }
+    let active = unready.filter { !$0.hasExited }
+    let overdue = reachable.first { $0.metadata.deletionTimestamp.map { $0 < now } ?? false }
+    let suspect = active.first { $0.revision == revision } ?? active.first
+    cause = (suspect ?? overdue ?? unready.first).map(Self.cause)
     guard workload.key.resource == DaemonSet.resource, !unreadyNodes.isEmpty, !reachable.isEmpty,
       workload.hasAllPods
     else { return }
+    isRolledOutOnReadyNodes = reachable.allSatisfy { $0.isServing && $0.revision == revision }
+  }
+
+  /// Returns the revision of the Pods that have the workload's current template, as far as the Pods show it.
+  private static func currentRevision(of workload: LiveWorkload, pods: [Pod]) -> String? {
+    guard workload.key.resource == DaemonSet.resource else {
+      return pods.max { $0.creationTime < $1.creationTime }?.revision
+    }
     // The DaemonSet controller labels each Pod with the generation and the hash of its template. After a rollback, a
     // Pod from an earlier generation can have the current hash.
     let generation = workload.metadata.annotations["deprecated.daemonset.template.generation"]
-    let hashLabel = "controller-revision-hash"
-    let current = pods.first { $0.metadata.labels["pod-template-generation"] == generation }
-    isRolledOutOnReadyNodes = reachable.allSatisfy { pod in
-      pod.isServing && pod.metadata.labels[hashLabel] == current?.metadata.labels[hashLabel]
-    }
+    return pods.first { $0.metadata.labels["pod-template-generation"] == generation }?.revision
   }
 
   /// Returns the scheduler's or the kubelet's explanation for a Pod that is not ready.
   private static func cause(_ pod: Pod) -> String {
     let (name, status) = (pod.metadata.name, pod.status)
+    if pod.metadata.deletionTimestamp != nil { return "Pod \(name) is still terminating" }
+    if pod.hasExited { return "Pod \(name) has exited" + (status?.message.map { ": \($0)" } ?? "") }
     let scheduling = status?.conditions?.first { $0.type == "PodScheduled" && $0.status == .false }
     if let message = scheduling?.message { return "Pod \(name) cannot be scheduled: \(message)" }
     let containers = (status?.initContainerStatuses ?? []) + (status?.containerStatuses ?? [])
@@ -48,4 +61,27 @@ struct PodAssessment: Sendable, Hashable {
 extension Pod {
   /// Whether the Pod is ready and is not terminating.
   var isServing: Bool { isReady && metadata.deletionTimestamp == nil }
+
+  /// The hash of the template from which a DaemonSet or a Deployment created the Pod.
+  fileprivate var revision: String? {
+    metadata.labels["controller-revision-hash"] ?? metadata.labels["pod-template-hash"]
+  }
+
+  fileprivate var creationTime: Int64 { metadata.creationTimestamp?.microseconds ?? 0 }
+}
+
+extension [Pod] {
+  /// Returns a workload's Pods without those that have exited and have been replaced. Kubernetes can keep such a Pod
+  /// for months after an eviction or a node shutdown, and it has no effect on a rollout.
+  func withoutLeftovers(of workload: LiveWorkload) -> [Pod] {
+    // Only a Pod on the same node replaces the Pod of a DaemonSet.
+    let isPerNode = workload.key.resource == DaemonSet.resource
+    let newestPods = Dictionary(map { (isPerNode ? $0.daemonNode : nil, $0) }) { first, second in
+      let isSecondNewer =
+        first.creationTime == second.creationTime
+        ? first.hasExited : first.creationTime < second.creationTime
+      return isSecondNewer ? second : first
+    }
+    return filter { !$0.hasExited } + newestPods.values.filter(\.hasExited)
+  }
 }

@@ -111,13 +111,15 @@ struct PodDiagnosis: Sendable {
     let labels = (workload.template?.metadata.labels ?? [:]).map { "\($0.key)=\($0.value)" }
     do {
       let pods = try snapshot.pods(matching: labels.sorted().joined(separator: ","))
+        .withoutLeftovers(of: workload)
       let suspects = Set(pods.filter { !$0.isServing }.compactMap { $0.spec?.nodeName })
         .sorted().prefix(Self.maximumNodeLookups)
       try snapshot.require(suspects.map(Lookup.node))
       let unreadyNodes = try suspects.filter {
         try snapshot.response(to: .node($0)).node?.isReady != true
       }
-      return PodAssessment(workload, pods: pods, unreadyNodes: Set(unreadyNodes))
+      return PodAssessment(
+        workload, pods: pods, unreadyNodes: Set(unreadyNodes), now: snapshot.wallClock)
     } catch let error as KubernetesError where !error.affectsAllRequests {
       return nil
     }

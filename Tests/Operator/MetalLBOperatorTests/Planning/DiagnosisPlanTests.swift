@@ -121,6 +121,67 @@ import Testing
     #expect(fixture.message(.reconciling).contains(SimulatedNodes.Outcome.unready.rawValue))
   }
 
+  /// The state of a Pod that belongs to an earlier revision of its workload.
+  enum Leftover: CaseIterable {
+    case evicted, nodeShutdown, completed, evictedFromDeadNode, terminating, crashing
+
+    var status: JSONValue {
+      switch self {
+      case .evicted, .evictedFromDeadNode:
+        ["phase": "Failed", "reason": "Evicted", "message": "The node was low on memory."]
+      case .nodeShutdown:
+        ["phase": "Failed", "reason": "Terminated", "message": "The node is shutting down."]
+      case .completed: ["phase": "Succeeded"]
+      case .terminating: ["phase": "Running"]
+      case .crashing: ["phase": "Running", "message": "The previous revision crashes."]
+      }
+    }
+  }
+
+  /// Adds a Pod whose name sorts before the names of the workload's other Pods, and which is older than those Pods.
+  private func addPod(_ leftover: Leftover, of name: String) throws {
+    for index in fixture.pods.indices {
+      fixture.pods[index].metadata.creationTimestamp = Timestamp(seconds: 500)
+    }
+    try fixture.setPods(of: name, on: ["0"], status: leftover.status)
+    var pod = fixture.pods.removeLast()
+    pod.metadata.creationTimestamp = Timestamp(seconds: 100)
+    pod.metadata.deletionTimestamp = leftover == .terminating ? Timestamp(seconds: 200) : nil
+    pod.metadata.labels["pod-template-hash"] = "old"
+    pod.metadata.labels["controller-revision-hash"] = "old"
+    pod.metadata.labels["pod-template-generation"] = "0"
+    fixture.pods.append(pod)
+  }
+
+  @Test(arguments: Leftover.allCases, ["controller", "speaker"])
+  func `A Pod of an earlier revision does not hide why a rollout stalls`(
+    leftover: Leftover, name: String
+  ) throws {
+    try fixture.install()
+    try inject(.unschedulable, into: #require(fixture.workloads.first { $0.name.name == name }))
+    try addPod(leftover, of: name)
+    if leftover == .evictedFromDeadNode { fixture.unreadyNodes = ["0"] }
+    try diagnose()
+    let message = fixture.message(.reconciling)
+    #expect(message.contains("Pod \(name)-a cannot be scheduled"))
+    #expect(!message.contains("Pod \(name)-0"))
+    // Only a DaemonSet needs a Pod on the dead node.
+    let needsDeadNode = leftover == .evictedFromDeadNode && name == "speaker"
+    #expect(message.contains("node 0") == needsDeadNode)
+  }
+
+  @Test(arguments: [Leftover.evicted, .terminating, .crashing], ["controller", "speaker"])
+  func `A Pod that has no replacement explains a stalled rollout`(leftover: Leftover, name: String)
+    throws
+  {
+    try fixture.install()
+    try inject(.unready, into: #require(fixture.workloads.first { $0.name.name == name }))
+    fixture.pods = []
+    try addPod(leftover, of: name)
+    try diagnose()
+    #expect(fixture.message(.reconciling).contains("Pod \(name)-0"))
+  }
+
   @Test func `A rollout without progress is reported until it finishes`() throws {
     try fixture.reconcile()
     try fixture.reconcile(after: .seconds(599))
