@@ -53,6 +53,9 @@ extension AddressHolders {
     return sharedAddresses[address]?.services.sorted() ?? []
   }
 
+  /// Returns whether Services with a sharing key hold the address.
+  func isShareable(_ address: IPAddress) -> Bool { sharedAddresses[address] != nil }
+
   /// Checks that the Service may hold the address: either it is free, or the Service can share it with all its holders.
   func check(_ address: IPAddress, in pool: Int, for request: ServiceRequest)
     throws(AllocationError)

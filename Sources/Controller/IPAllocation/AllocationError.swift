@@ -13,6 +13,8 @@ package enum AllocationError: Error, Hashable {
   case retained(IPAddress, for: ServiceKey)
   /// Another Service has given up the address or is about to, but its status may still list it.
   case lingering(IPAddress, on: ServiceKey)
+  /// Another Service is about to lose its current address, and then gets this one.
+  case setAside(IPAddress, for: ServiceKey)
   /// Another Service lists the address in its `externalIPs`, or received it from another controller.
   case usedExternally(IPAddress, by: ServiceKey)
   case differentPools(IPAddress, pool: String, IPAddress, otherPool: String)
@@ -74,6 +76,8 @@ extension AllocationError: CustomStringConvertible {
       )
     case .lingering(let address, let service):
       (.addressHeld, "\(address) is still listed in the status of \(service)")
+    case .setAside(let address, let service):
+      (.addressHeld, "\(address) is reserved for \(service), whose current address is expiring")
     case .usedExternally(let address, let service):
       (
         .addressHeld,

@@ -150,21 +150,60 @@ extension Allocator {
     let old = lingeringAddresses[service] ?? []
     guard addresses != old else { return }
     lingeringAddresses[service] = addresses.isEmpty ? nil : addresses
+    withhold(addresses, insteadOf: old, for: service, in: \.lingeringServices)
+  }
+
+  /// Returns an error if another Service's status may still list the address, or if the address is the replacement of
+  /// other Services only. Services that have the same replacement do not block each other.
+  func handoverError(for address: IPAddress, to service: ServiceKey) -> AllocationError? {
+    guard !lingeringAddresses.isEmpty || !replacements.isEmpty else { return nil }
+    let replacing = replacingServices[address]
+    let peers = replacing.contains(service) ? replacing : [service]
+    if let other = lingeringServices[address].subtracting(peers).min() {
+      return .lingering(address, on: other)
+    }
+    return replacing.subtracting(peers).min().map { .setAside(address, for: $0) }
+  }
+}
+
+// MARK: - Addresses that Services are about to move to
+
+extension Allocator {
+  /// Returns the addresses that are set aside for the Service.
+  package func replacement(for service: ServiceKey) -> [IPAddress] { replacements[service] ?? [] }
+
+  /// Returns the Services for which the address is set aside.
+  package func services(movingTo address: IPAddress) -> Set<ServiceKey> {
+    replacingServices[address]
+  }
+
+  /// Sets addresses aside for the Service's next ``allocate(_:)``, which prefers them. They are not allocated to other
+  /// Services, not even for sharing. Existing claims and ``assign(_:to:)`` are not affected.
+  ///
+  /// The caller must ensure that Services with the same replacement can share it.
+  package mutating func setReplacement(_ addresses: [IPAddress], for service: ServiceKey) {
+    let old = replacement(for: service)
+    guard addresses != old else { return }
+    replacements[service] = addresses.isEmpty ? nil : addresses
+    withhold(addresses, insteadOf: old, for: service, in: \.replacingServices)
+  }
+
+  /// Updates a Service's entries in an index of addresses that other Services can neither get nor share.
+  private mutating func withhold(
+    _ addresses: [IPAddress], insteadOf old: [IPAddress], for service: ServiceKey,
+    in index: WritableKeyPath<Allocator, AddressIndex>
+  ) {
     for address in addresses {
-      lingeringServices.insert(service, at: address)
+      self[keyPath: index].insert(service, at: address)
       block(address)
     }
     for address in old where !addresses.contains(address) {
-      lingeringServices.remove(service, at: address)
+      self[keyPath: index].remove(service, at: address)
       unblock(address)
-      // Other Services may be waiting to share the address.
-      if !services(on: address).isEmpty { availabilityGeneration += 1 }
+      // Other Services may be waiting to share the address or to move to it.
+      let isAwaited = holders.isShareable(address) || !replacingServices[address].isEmpty
+      if isAwaited { availabilityGeneration += 1 }
     }
-  }
-
-  /// Returns another Service whose status may still list the address.
-  func lingeringService(on address: IPAddress, except service: ServiceKey) -> ServiceKey? {
-    lingeringAddresses.isEmpty ? nil : lingeringServices[address].subtracting([service]).min()
   }
 }
 
@@ -208,17 +247,16 @@ extension Allocator {
     }
   }
 
-  /// Throws if the status of another Service may still list an address, or if an unclaimed address is retained for
-  /// another Service or is used externally by another Service.
+  /// Throws if another Service is moving from or to an address, or if an unclaimed address is retained for another
+  /// Service or is used externally by another Service. The Service's own replacement counts as claimed.
   ///
   /// - Parameter isRequested: Whether the Service requests the address explicitly. Such a request overrides a retention
   ///   for the same namespace.
   func checkNotWithheld(
     _ address: IPAddress, from service: ServiceKey, isRequested: Bool
   ) throws(AllocationError) {
-    if let other = lingeringService(on: address, except: service) {
-      throw .lingering(address, on: other)
-    }
+    if let error = handoverError(for: address, to: service) { throw error }
+    guard !replacingServices[address].contains(service) else { return }
     let (retaining, users) = (retainingServices[address], externalUsers[address])
     guard !retaining.contains(service), services(on: address).isEmpty else { return }
     if let other = retaining.filter({ !isRequested || $0.namespace != service.namespace }).min() {

@@ -38,10 +38,11 @@ extension Allocator {
     return try firstPlacement(for: request, in: pool)
   }
 
-  /// Chooses the Service's retained addresses if they are available. Falls back to its preferred addresses. If an IP
-  /// family is still missing, adds an address of that family from the same pool.
+  /// Chooses the Service's replacement or its retained addresses if they are available. Falls back to its preferred
+  /// addresses. If an IP family is still missing, adds an address of that family from the same pool.
   func preferredPlacement(for request: ServiceRequest, held: [IPAddress] = []) -> Placement? {
-    let candidates = (retentions[request.service]?.addresses ?? []) + request.preferredAddresses
+    let retained = retentions[request.service]?.addresses ?? []
+    let candidates = replacement(for: request.service) + retained + request.preferredAddresses
     var slots: [PoolSlot] = []
     var counts = PerFamily(ipv4: 0, ipv6: 0)
     for address in candidates where counts[address.family] < request.addressesPerFamily {
@@ -198,7 +199,7 @@ extension Allocator {
     guard request.sharing != nil else { return free }
     let shareable = holders.firstShareableSlot(in: pool, family, for: request, table: table)
       .flatMap {
-        lingeringService(on: table.address(at: $0), except: request.service) == nil ? $0 : nil
+        handoverError(for: table.address(at: $0), to: request.service) == nil ? $0 : nil
       }
     guard let free, let shareable else { return free ?? shareable }
     return min(free, shareable)

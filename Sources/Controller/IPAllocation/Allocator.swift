@@ -50,6 +50,10 @@ package struct Allocator: Sendable {
   var lingeringAddresses: [ServiceKey: [IPAddress]] = [:]
   /// An index of ``lingeringAddresses``.
   var lingeringServices = AddressIndex()
+  /// The addresses that are set aside for each Service that is about to lose its current addresses.
+  var replacements: [ServiceKey: [IPAddress]] = [:]
+  /// An index of ``replacements``.
+  var replacingServices = AddressIndex()
 
   /// A counter that increments whenever capacity may have become available: an address or a port on a shared address
   /// was released, or the pools changed. A failed allocation need not be retried until it changes.
@@ -156,8 +160,8 @@ package struct Allocator: Sendable {
   /// Allocates the addresses that the Service requests. If it requests none, allocates from the requested pool or
   /// selects a pool automatically.
   ///
-  /// The Service's previous addresses are treated as free. On success, the new claim replaces the previous one. On
-  /// failure, the previous claim is kept.
+  /// The Service's previous addresses are treated as free. On success, the new claim replaces the previous one and ends
+  /// the Service's replacement. On failure, both are kept.
   ///
   /// Requesting a quarantined address ends the quarantine, because the conflicting host may have released it.
   @discardableResult
@@ -191,6 +195,7 @@ package struct Allocator: Sendable {
       let ended = retentions(
         displacedBy: request.service, taking: claim.addresses.filter { !held.contains($0) })
       let assignment = commit(request.service, claim, at: placement)
+      setReplacement([], for: request.service)
       for retention in ended { endRetention(of: retention.service) }
       if !ended.isEmpty { displacedRetentions[request.service] = ended }
       return assignment
@@ -303,7 +308,7 @@ package struct Allocator: Sendable {
   package var excludedAddresses: Set<IPAddress> {
     quarantinedAddresses.union(reservedAddresses).union(retainingServices.addresses).union(
       externalUsers.addresses
-    ).union(lingeringServices.addresses)
+    ).union(lingeringServices.addresses).union(replacingServices.addresses)
   }
 
   /// Returns whether automatic allocation must skip the address even if no Service has a claim on it.
@@ -311,6 +316,7 @@ package struct Allocator: Sendable {
     quarantinedAddresses.contains(address) || reservedAddresses.contains(address)
       || !retainingServices[address].isEmpty
       || !externalUsers[address].isEmpty || !lingeringServices[address].isEmpty
+      || !replacingServices[address].isEmpty
   }
 
   /// Makes an address available again, unless there is another reason to withhold it.

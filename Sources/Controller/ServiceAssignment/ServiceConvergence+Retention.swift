@@ -52,6 +52,7 @@ extension ServiceConvergence {
     let addresses = retainableAddresses(of: key)
     allocator.release(key)
     allocator.setLingeringAddresses([], of: key)
+    endDisplacement(of: key)
     pendingRequests[key] = nil
     records[key] = nil
     guard let addresses else { return }

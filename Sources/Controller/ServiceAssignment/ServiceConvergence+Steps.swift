@@ -21,6 +21,7 @@ extension ServiceConvergence {
     var context = DecisionContext(
       service: service, key: key, intent: intent,
       statusView: statusView(of: service, intent: intent))
+    updateReplacements(beforeDeciding: service)
     // The Service itself may get the addresses that its status lists.
     allocator.setLingeringAddresses([], of: key)
     let outcome = decide(&context)
@@ -77,6 +78,7 @@ extension ServiceConvergence {
       decision.update = decision.update ?? service
     }
     withholdListedAddresses(of: key)
+    updateReplacement(after: outcome, context)
     if decision.update != nil {
       records[key]?.isStatusStale = true
       decision.events += service.metadata.deprecatedAnnotationKeys.map {

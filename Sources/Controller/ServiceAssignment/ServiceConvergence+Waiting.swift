@@ -119,8 +119,9 @@ extension ServiceConvergence {
     case .labelsNotSelected:
       // After a restart, it is unknown whether the labels or the selectors have changed.
       return selection.map { $0.labels == context.service.metadata.labels } ?? true
-    case .unknownPool, .quarantined, .onlyReservedLeft, .retained, .lingering, .usedExternally,
-      .familyMismatch, .poolMissingFamilies, .poolExhausted, .held, .noEligiblePool,
+    case .unknownPool, .quarantined, .onlyReservedLeft, .retained, .lingering, .setAside,
+      .usedExternally, .familyMismatch, .poolMissingFamilies, .poolExhausted, .held,
+      .noEligiblePool,
       .noPoolWithFamilies, .noPoolWithBothFamilies, .exhausted, .nothingToExtend:
       return false
     }

@@ -31,6 +31,9 @@ package struct ServiceConvergence: Sendable {
   var records: CompactDictionary<ServiceKey, Record> = [:]
   /// The requests of Services that are waiting for an address or for additional addresses.
   var pendingRequests: [ServiceKey: ServiceRequest] = [:]
+  /// The requests of Services that must give up their addresses and have no claim on others yet. The preferred addresses
+  /// of each request are those that the Service must give up.
+  var displacedRequests: [ServiceKey: ServiceRequest] = [:]
   private var lastRetryGeneration: UInt64 = 0
   private(set) var configuration = ValidatedConfiguration()
   /// The current time, which the caller sets before each call. If `nil`, as in a dry run, nothing expires and no
@@ -139,8 +142,9 @@ package struct ServiceConvergence: Sendable {
 
   /// Claims the current addresses of Services, oldest first. ``converge(_:)`` handles addresses that cannot be claimed.
   ///
-  /// Services without an address then get their requested or previous addresses, before automatic allocation can take
-  /// them. Pass all unsettled Services, including those of other types and classes.
+  /// Replacements are then set aside for the Services that must move. Services without an address get their requested or
+  /// previous addresses next, before automatic allocation can take them. Pass all unsettled Services, including those of
+  /// other types and classes.
   package mutating func adopt(_ services: some Collection<Service>) {
     for service in services { recordExternalUse(of: service) }
     var pending: [ServiceRequest] = []
@@ -162,6 +166,9 @@ package struct ServiceConvergence: Sendable {
           claim.pool == intent.requestedPool ?? claim.pool
         {
           records[creationOrder.key]?.waitingSince = nil
+          endDisplacement(of: creationOrder.key)
+        } else {
+          recordDisplacement(of: service, from: current, intent)
         }
         records[creationOrder.key]?.listedAddresses.include(service)
         withholdListedAddresses(of: creationOrder.key)
@@ -172,6 +179,8 @@ package struct ServiceConvergence: Sendable {
       }
     }
     _ = expireRetentions()
+    for key in displacedRequests.keys { allocator.setReplacement([], for: key) }
+    chooseReplacements(for: Set(displacedRequests.keys))
     _ = allocateSpecificAddresses(pending)
   }
 
@@ -182,15 +191,20 @@ package struct ServiceConvergence: Sendable {
     var allocated: [ServiceKey] = []
     for isExplicit in [true, false] {
       for request in requests where request.requestedAddresses.isEmpty != isExplicit {
-        guard isExplicit || allocator.canAllocatePreferredAddresses(for: request),
-          (try? allocator.allocate(request)) != nil
-        else { continue }
-        pendingRequests[request.service] = nil
-        records[request.service]?.needsStatusWrite = true
+        moveReplacements(awayFrom: request)
+        guard allocator.allocateSpecificAddresses(request) != nil else { continue }
+        recordAllocation(for: request.service)
         allocated.append(request.service)
       }
     }
     return allocated
+  }
+
+  /// Records that a Service has received addresses outside of a decision.
+  private mutating func recordAllocation(for key: ServiceKey) {
+    pendingRequests[key] = nil
+    records[key]?.needsStatusWrite = true
+    endDisplacement(of: key)
   }
 
   /// Discards the state of a deleted Service, and releases or retains its addresses.
@@ -268,13 +282,17 @@ package struct ServiceConvergence: Sendable {
 
   /// Whether addresses have become available since the pending Services were last retried.
   package var shouldRetryPending: Bool {
-    !pendingRequests.isEmpty && allocator.availabilityGeneration != lastRetryGeneration
+    let isAnyWaiting = !pendingRequests.isEmpty || !displacedRequests.isEmpty
+    return isAnyWaiting && allocator.availabilityGeneration != lastRetryGeneration
   }
 
-  /// Assigns free addresses to pending Services. Explicit requests are served first, then Services whose previous
-  /// addresses are free, then all others. Within each group, the oldest Service goes first.
+  /// Assigns free addresses to pending Services, after setting aside any missing replacements. Explicit requests are
+  /// served first, then Services whose previous addresses are free, then all others. Within each group, the oldest
+  /// Service goes first.
   /// - Returns: The Services that received an address and must be reconciled.
   package mutating func retryPending() -> [ServiceKey] {
+    chooseReplacements(
+      for: Set(displacedRequests.keys.filter { allocator.replacement(for: $0).isEmpty }))
     let order = pendingRequests.keys.compactMap { records[$0]?.creationOrder }.sorted()
     var allocated = allocateSpecificAddresses(
       order.compactMap { allocator.assignment(of: $0.key) == nil ? pendingRequests[$0.key] : nil })
@@ -288,8 +306,7 @@ package struct ServiceConvergence: Sendable {
         } else {
           try allocator.addSecondFamily(request)
         }
-        pendingRequests[key] = nil
-        records[key]?.needsStatusWrite = true
+        recordAllocation(for: key)
         allocated.append(key)
       } catch {
         continue

@@ -8,9 +8,9 @@ import Testing
 
 @testable import ServiceAssignment
 
-/// Simulates random histories of a small cluster in which Services are created, changed and deleted, pools change, the
-/// controller restarts and writes fail. No write may create a duplicate address, and the other invariants must
-/// hold whenever the cluster has converged.
+/// Simulates random histories of a small cluster in which Services are created, changed and deleted, pools change with
+/// and without a grace period, the controller restarts and writes fail. No write may create a duplicate address, and the
+/// other invariants must hold whenever the cluster has converged.
 struct ServiceConvergenceModelTests {
   @Test(arguments: ModelSeeds.batches)
   func `The invariants hold after any sequence of events`(batch: Int) {
@@ -34,23 +34,28 @@ struct ServiceConvergenceModelTests {
   }
 }
 
-private struct ClusterModel {
+/// A controller and an API server. Services are reconciled in random order, and some writes fail.
+struct ClusterModel {
   var random: SeededGenerator
   /// The Services as stored in the API server.
   var services: [String: Service] = [:]
   var pools: [IPAddressPool] = []
   var convergence = ServiceConvergence()
+  /// The controller's clock, or `nil` if there are no grace periods.
+  var now: Timestamp? { didSet { convergence.now = now } }
   var queue: Set<String> = []
   var lastCreationTime: Int64 = 0
   var lastVersion = 1
-  /// The writes that gave a Service an address that another Service had and could not share.
-  var duplicateWrites: [String] = []
+  /// The violations that cannot be seen in the converged cluster, such as a write of a duplicate address.
+  var earlierViolations: [String] = []
   /// The addresses of the Services that the current step does not affect, keyed by Service name. They must not change.
   var unaffectedAddresses: [String: [String]] = [:]
 
+  static let serviceNames = (0..<12).map { "s\($0)" }
   static let poolChoices = [
     pool("a", ["10.0.0.0-10.0.0.2"]), pool("a", ["10.0.0.1-10.0.0.3", "fd00::/127"]),
     pool("a", ["10.0.0.0-10.0.0.2"], allocation: .init(namespaces: ["other"])),
+    pool("a", ["10.0.4.0-10.0.4.2", "fd00::/127"]),
     pool("b", ["10.0.1.0/31", "fd00:1::1"]),
     pool("b", ["10.0.1.1", "10.0.0.9"], autoAssign: false),
     pool("c", ["fd00:2::/126"], allocation: .init(priority: 1, namespaces: ["default"])),
@@ -85,17 +90,70 @@ private struct ClusterModel {
     case 0..<35: createService()
     case 35..<50: deleteService()
     case 50..<80: changeService()
-    case 80..<92:
+    case 80..<85:
       changePools()
       reconfigure()
       unaffectedAddresses = [:]
+    case 85..<95: renumber()
     default: restart()
     }
   }
 
-  mutating func createService() {
+  /// Changes the pools with a grace period, during which Services are created, the controller restarts, or the change
+  /// is reverted. Waiting and new Services must not cost a working Service its address.
+  mutating func renumber() {
+    let oldPools = pools
+    let working = services.filter { !$0.value.ingressIPs.isEmpty }
+    repeat { changePools() } while pools.isEmpty
+    let losers = predictedLosers(among: working.values, from: oldPools)
+    if !losers.isSuperset(of: predictedLosers(among: services.values, from: oldPools)) {
+      earlierViolations.append("the plan gives a waiting Service precedence")
+    }
+    now = Timestamp(seconds: 1000)
+    reconfigure()
+    for _ in 0..<3 {
+      if !settle() { earlierViolations.append("no end of changes in the grace period") }
+      if randomBool(percentTrue: 20) { restart() }
+      let unused = Self.serviceNames.filter { services[$0] == nil }
+      if randomBool(percentTrue: 40), let name = unused.first { createService(named: name) }
+    }
+    unaffectedAddresses = unaffectedAddresses.filter { services[$0.key]?.ingressIPs == $0.value }
+    let isReverted = !oldPools.isEmpty && randomBool(percentTrue: 25)
+    if isReverted {
+      pools = oldPools
+      reconfigure()
+    } else {
+      unaffectedAddresses = [:]
+    }
+    endGracePeriod()
+    for name in working.keys where services[name]?.ingressIPs == [] && !isReverted {
+      if !losers.contains(name) { earlierViolations.append("\(name) lost to a waiting Service") }
+    }
+  }
+
+  /// Returns the names of the Services that `metallb plan` expects to become pending with the current pools.
+  func predictedLosers(among services: some Sequence<Service>, from oldPools: [IPAddressPool])
+    -> Set<String>
+  {
+    let plan = AssignmentPlanTests.plan(oldPools, pools, services: Array(services))
+    return Set(plan.changes.filter { $0.kind == .loses }.map(\.service.name))
+  }
+
+  /// Advances the clock until no Service waits for a restore or for the end of a grace period, and then removes it.
+  mutating func endGracePeriod() {
+    for seconds: Int64 in [1000, 2000, 3000] {
+      let time = Timestamp(seconds: seconds)
+      now = time
+      queue.formUnion(convergence.confirmConfiguration(at: time).map(\.name))
+      if !settle() { earlierViolations.append("no end of changes after the grace period") }
+    }
+    now = nil
+    _ = convergence.confirmConfiguration(at: Timestamp(seconds: 0))
+  }
+
+  mutating func createService(named name: String? = nil) {
     lastCreationTime += 1
-    let name = "s\(Int.random(in: 0..<12, using: &random))"
+    let name = name ?? Self.serviceNames.randomElement(using: &random) ?? ""
     unaffectedAddresses[name] = nil
     var service = ServiceAssignmentTests.service(name, created: lastCreationTime)
     randomize(&service)
@@ -175,6 +233,7 @@ private struct ClusterModel {
 
   mutating func restart() {
     convergence = ServiceConvergence()
+    convergence.now = now
     reconfigure()
   }
 
@@ -207,7 +266,7 @@ private struct ClusterModel {
             $0.spec?.type == "LoadBalancer" && $0.ingressIPs.contains(address)
           }
           for other in others where !Self.canShare([update, other]) {
-            duplicateWrites.append("\(name) got \(address) of \(other.metadata.name)")
+            earlierViolations.append("\(name) got \(address) of \(other.metadata.name)")
           }
         }
         update.metadata.resourceVersion = nextVersion()
@@ -224,7 +283,7 @@ private struct ClusterModel {
   // MARK: Invariants
 
   mutating func violations() -> [String] {
-    var violations = duplicateWrites
+    var violations = earlierViolations
     var holders: [String: [Service]] = [:]
     for (name, service) in services {
       let key = ServiceKey(namespace: "default", name: name)
@@ -264,9 +323,9 @@ private struct ClusterModel {
       }
     }
     for (name, before) in unaffectedAddresses {
-      let now = services[name]?.ingressIPs ?? []
-      if Array(now.prefix(before.count)) != before {
-        violations.append("\(name) had \(before) and has \(now) without cause")
+      let after = services[name]?.ingressIPs ?? []
+      if Array(after.prefix(before.count)) != before {
+        violations.append("\(name) had \(before) and has \(after) without cause")
       }
     }
     // Another pass changes nothing, and reports a changed failure reason at most once.

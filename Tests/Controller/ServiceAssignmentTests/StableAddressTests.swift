@@ -173,7 +173,9 @@ extension ServiceConvergence {
     setPools([gold], at: delay + 1)
     setPools([gold, silver], at: delay + 10)
     setPools([gold, silver, bronze], at: delay + 19)
-    #expect(services.flatMap(\.ingressIPs) == addresses + ["203.0.113.2"])
+    // Two addresses are set aside for the Services that still have a status, in case their pools do not return.
+    let newcomerAddress = delay < 30 ? "203.0.113.4" : "203.0.113.2"
+    #expect(services.flatMap(\.ingressIPs) == addresses + [newcomerAddress])
   }
 
   @Test(arguments: ["203.0.113.0/29", "2001:db8::/125"], [false, true])
