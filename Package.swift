@@ -197,7 +197,7 @@ let groups: [[Target]] = [
   group(
     "Configuration",
     [
-      pure("MetalLBAPI", ["CEmbeddedFiles", "KubernetesAPI"]),
+      pure("MetalLBAPI", ["CEmbeddedFiles", "KubernetesAPI", "KubernetesYAML"]),
       pure(
         "LegacyConfiguration",
         ["NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI"]),
@@ -213,7 +213,10 @@ let groups: [[Target]] = [
         ]),
       tests(
         "MetalLBAPI",
-        ["ErrorText", "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting"]),
+        [
+          "ErrorText", "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting",
+          "ClusterConfiguration", "OperatorRendering",
+        ]),
       tests(
         "LegacyConfiguration",
         ["NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "GoldenFiles"],

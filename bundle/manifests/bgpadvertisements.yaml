@@ -272,6 +272,7 @@ spec:
                       aggregation.
                     format: int32
                     minimum: 1
+                    maximum: 2147483647
                   extendedCommunities:
                     type: array
                     description: >-

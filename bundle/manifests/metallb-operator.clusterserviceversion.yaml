@@ -1855,7 +1855,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.returnPaths.firstTable
         displayName: First Table
-        description: First of 15 consecutive routing tables, one for each gateway of an IP family. At least 256. Defaults to 20100.
+        description: First of 15 consecutive routing tables, one for each gateway of an IP family. From 256 to 2147483647. Defaults to 20100.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
         - urn:alm:descriptor:com.tectonic.ui:advanced

@@ -1721,10 +1721,11 @@ spec:
                       firstTable:
                         type: integer
                         description: >-
-                          First of 15 consecutive routing tables, one for each gateway of an IP family. At least 256.
-                          Defaults to 20100.
+                          First of 15 consecutive routing tables, one for each gateway of an IP family. From 256 to
+                          2147483647. Defaults to 20100.
                         format: int32
                         minimum: 256
+                        maximum: 2147483647
                       firstRulePriority:
                         type: integer
                         description: >-

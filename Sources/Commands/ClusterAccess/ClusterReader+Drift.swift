@@ -9,11 +9,14 @@ extension ClusterReader {
   package func installationDrift(in cluster: ClusterSnapshot) async throws -> InstallationDrift? {
     guard let name = cluster.components?[.operator]?.objectName else { return nil }
     let namespace = cluster.location.namespace
-    let deployment = try await read(Deployment.resource, in: namespace) {
-      try await LiveObject(client.get(Deployment.resource, name, namespace: namespace))
+    let result = try await read(Deployment.resource, in: namespace) {
+      let object = try await client.get(Deployment.resource, name, namespace: namespace)
+      return try Deployment.resource.decoding(object) {
+        try (LiveObject($0), $0.decode(Deployment.self))
+      }
     }
-    guard let deployment = deployment.value,
-      let expected = try ExpectedInstallation(operator: deployment.value.decode(Deployment.self))
+    guard let (deployment, decoded) = result.value,
+      let expected = try ExpectedInstallation(operator: decoded)
     else { return nil }
 
     var live: [ResourceKind: [JSONValue]] = [:]

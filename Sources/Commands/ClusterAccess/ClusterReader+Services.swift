@@ -60,7 +60,7 @@ extension ClusterReader {
   func loadBalancerServices(in namespace: String? = nil) async throws -> ReadResult<
     [Service]
   > {
-    try await read(Service.resource, in: namespace) {
+    try await readList(Service.resource, in: namespace) {
       do {
         return try await trimmedServices(in: namespace, fieldSelector: "spec.type=LoadBalancer")
       } catch let error as KubernetesError where error.failure == .badRequest {
@@ -75,24 +75,30 @@ extension ClusterReader {
     fallbackNamespace namespace: String
   ) async throws -> (services: ReadResult<[Service]>, isPartial: Bool) {
     let all = try await loadBalancerServices()
-    guard all.isUnreadable else { return (all, false) }
+    guard all.isUnreadable, !all.isPartial else { return (all, all.isPartial) }
     return (try await loadBalancerServices(in: namespace), true)
   }
 
   /// Lists all Services that may be using a pool address: LoadBalancer Services and Services with external IPs.
   func servicesUsingAddresses() async throws -> ReadResult<[Service]> {
-    try await read(Service.resource, in: nil) {
+    try await readList(Service.resource, in: nil) {
       try await trimmedServices(in: nil, fieldSelector: nil, includesExternalIPs: true)
     }
   }
 
   private func trimmedServices(
     in namespace: String?, fieldSelector: String?, includesExternalIPs: Bool = false
-  ) async throws -> [Service] {
+  ) async throws -> (objects: [Service], undecodable: [UndecodableObject]) {
     var services: [Service] = []
+    var undecodable: [UndecodableObject] = []
     let options = ListOptions(fieldSelector: fieldSelector, representation: .protobuf)
     try await client.forEach(Service.resource, namespace: namespace, options: options) { item in
-      var service = try item.decode(Service.self)
+      var service: Service
+      do {
+        service = try item.decode(Service.self)
+      } catch {
+        return undecodable.append(UndecodableObject(item, kind: Service.resource, error: error))
+      }
       guard
         service.spec?.type == .loadBalancer
           || includesExternalIPs && service.spec?.externalIPs != nil
@@ -104,6 +110,6 @@ extension ClusterReader {
       }
       services.append(service)
     }
-    return services
+    return (services, undecodable)
   }
 }

@@ -11,7 +11,9 @@ extension ClusterSnapshot {
   package init(_ reader: ClusterReader, location: MetalLBLocation, now: Timestamp) async throws {
     let namespace = location.namespace
     async let components = reader.components(in: namespace)
-    async let metalLB = reader.find(MetalLB.self, MetalLB.singletonName, in: namespace)
+    async let metalLB = reader.list(
+      MetalLB.self, in: namespace,
+      options: ListOptions(fieldSelector: "metadata.name=\(MetalLB.singletonName)"))
     async let nodes = reader.list(Node.self)
     async let namespaces = reader.list(Namespace.self)
     async let pods = reader.list(Pod.self, in: namespace)
@@ -26,13 +28,18 @@ extension ClusterSnapshot {
     async let sessions = reader.sessions(in: namespace)
     async let configuration = ConfigurationSources(
       reading: reader.client, namespace: namespace, readsNodes: false,
-      onReadFailure: { reader.recordFailure($0, in: namespace, $1) })
+      onReadFailure: { reader.record($0, in: namespace) })
     var sources = try await configuration
     sources.namespaces = try await namespaces.items
     try await self.init(
-      location: location, components: components, metalLB: metalLB.value ?? nil, sources: sources,
+      location: location, components: components, metalLB: metalLB.items.first, sources: sources,
       nodes: nodes.value, pods: pods.value, layer2Statuses: layer2Statuses,
       bgpStatuses: bgpStatuses, configurationStates: states, bgpSessionStates: sessions, now: now)
+    if let object = reader.undecodableObjects.first(where: { $0.kind == MetalLB.resource }) {
+      var value = try object.encoded.value()
+      value["spec"] = JSONValue?.none
+      undecodableMetalLB = try? value.decode(MetalLB.self)
+    }
     setKubeProxyPods(try await proxyPods.items)
     copyReadFailures(from: reader)
     if case .found(let configMap?) = try await proxy, !areSpeakersDisabled {
@@ -59,28 +66,37 @@ extension MetalLBLocation {
   package init(named name: String?, reader: ClusterReader) async throws {
     // Also list the pools. If no speakers are deployed, the namespace of the pools identifies the installation.
     async let pools = reader.list(IPAddressPool.self, reportsFailure: false)
-    let namespaces = try await Self.namespacesWithSpeakers(reader)
+    let (namespaces, speakerFailure) = try await Self.namespacesWithSpeakers(reader)
     let standard = namespaces.contains(Self.defaultNamespace) ? Self.defaultNamespace : nil
     let named = name.flatMap { $0.isEmpty ? nil : $0 }
     var found = named ?? standard ?? namespaces.min()
     if found == nil { found = try await pools.items.compactMap(\.metadata.namespace).min() }
     self.init(namespace: found ?? Self.defaultNamespace)
-    isKnown = found != nil
     otherNamespaces = namespaces.subtracting([namespace]).sorted()
+    guard found == nil else { return }
+    let poolFailure = try await pools.failure?.message(IPAddressPool.resource.plural)
+    searchFailure = (speakerFailure?.message(DaemonSet.resource.plural) ?? poolFailure).map {
+      InspectionError("cannot detect the MetalLB namespace: \($0); specify --metallb-namespace")
+    }
   }
 
-  private static func namespacesWithSpeakers(_ reader: ClusterReader) async throws -> Set<String> {
+  /// Returns the namespaces that contain speakers, and the reason why there may be others.
+  private static func namespacesWithSpeakers(_ reader: ClusterReader) async throws -> (
+    Set<String>, ReadFailureReason?
+  ) {
     var found: Set<String> = []
+    var failure: ReadFailureReason?
     for selector in speakerSelectors {
       let options = ListOptions(labelSelector: selector)
       var speakers = try await reader.list(DaemonSet.self, options: options, reportsFailure: false)
-      if speakers.isUnreadable {
+      failure = failure ?? speakers.failure
+      if speakers.isUnreadable, !speakers.isPartial {
         speakers = try await reader.list(
           DaemonSet.self, in: defaultNamespace, options: options, reportsFailure: false)
       }
       found.formUnion(speakers.items.compactMap(\.metadata.namespace))
     }
-    return found
+    return (found, failure)
   }
 }
 
@@ -88,7 +104,9 @@ extension ClusterReader {
   /// Lists the BGP session states. All namespaces are tried first, because frr-k8s may run in a separate namespace.
   package func sessions(in namespace: String) async throws -> ReadResult<[BGPSessionState]> {
     let all = try await list(BGPSessionState.self, reportsFailure: false)
-    return all.isUnreadable ? try await list(BGPSessionState.self, in: namespace) : all
+    guard all.isUnreadable else { return all }
+    // Repeat a partial list too, so that its undecodable objects are reported.
+    return try await list(BGPSessionState.self, in: all.isPartial ? nil : namespace)
   }
 
   /// Returns the components in a namespace, or nil if neither Deployments nor DaemonSets can be read.
@@ -96,7 +114,9 @@ extension ClusterReader {
     async let deployments = list(Deployment.self, in: namespace)
     async let daemonSets = list(DaemonSet.self, in: namespace)
     let (controllers, speakers) = try await (deployments, daemonSets)
-    guard !controllers.isUnreadable || !speakers.isUnreadable else { return nil }
-    return InstalledComponents(deployments: controllers.value, daemonSets: speakers.value)
+    guard controllers.partialValue != nil || speakers.partialValue != nil else { return nil }
+    return InstalledComponents(
+      deployments: controllers.partialValue, daemonSets: speakers.partialValue,
+      isPartial: controllers.isPartial || speakers.isPartial)
   }
 }

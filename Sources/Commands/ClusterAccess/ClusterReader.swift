@@ -1,4 +1,5 @@
 package import ClusterModel
+import ConfigurationWatch
 import ErrorText
 package import KubernetesAPI
 package import KubernetesClient
@@ -23,6 +24,7 @@ package final class ClusterReader: Sendable {
     var readIssues = ReadIssues()
     var unreadableKinds: Set<ResourceKind> = []
     var failedKinds: [ResourceKind: String] = [:]
+    var undecodableObjects: [UndecodableObject] = []
     /// The kinds whose request timed out. They are not read again.
     var timeoutErrorsByKind: [ResourceKind: KubernetesError] = [:]
     /// Whether the server has responded to any request, even with an error.
@@ -48,6 +50,16 @@ package final class ClusterReader: Sendable {
   /// The error for each kind that could not be read for reasons other than RBAC. Granting a role would not help.
   package var failedKinds: [ResourceKind: String] { state.withLock(\.failedKinds) }
 
+  /// The objects that the command needs but could not decode.
+  var undecodableObjects: [UndecodableObject] { state.withLock(\.undecodableObjects) }
+
+  /// - Throws: `InspectionError` if any kind that the command needs could not be read.
+  package func requireEverythingRead() throws(InspectionError) {
+    guard let kind = unreadableKinds.min(by: { $0.plural < $1.plural }) else { return }
+    let failure = failedKinds[kind].map { ReadFailureReason.failed(reason: $0) } ?? .forbidden
+    throw InspectionError(failure.message(kind.plural))
+  }
+
   /// Fails fast if the API server is unresponsive, because further requests would also hang.
   ///
   /// - Throws: The first timeout error, if the server has not responded to any request.
@@ -66,9 +78,25 @@ package final class ClusterReader: Sendable {
     _ type: R.Type = R.self, in namespace: String? = nil, options: ListOptions = ListOptions(),
     reportsFailure: Bool = true
   ) async throws -> ReadResult<[R]> {
-    try await read(R.resource, in: namespace, reportsFailure: reportsFailure) {
-      try await client.list(R.self, namespace: namespace, options: options).items
+    try await readList(R.resource, in: namespace, reportsFailure: reportsFailure) {
+      try await client.listSeparately(R.self, namespace: namespace, options: options)
     }
+  }
+
+  /// Reads a list whose objects are decoded separately.
+  func readList<Object: Sendable>(
+    _ kind: ResourceKind, in namespace: String?, reportsFailure: Bool = true,
+    _ body: () async throws -> (objects: [Object], undecodable: [UndecodableObject])
+  ) async throws -> ReadResult<[Object]> {
+    var failures: [ReadFailure] = []
+    let result = try await read(kind, in: namespace, reportsFailure: reportsFailure) {
+      let (objects, undecodable) = try await body()
+      failures = undecodable.map { .undecodable($0) }
+      return objects
+    }
+    guard let first = failures.first else { return result }
+    for failure in failures where reportsFailure { record(failure, in: namespace) }
+    return .partial(result.items, reason: first.description)
   }
 
   /// Reads one object. The value is nil if no object has this name.
@@ -86,7 +114,7 @@ package final class ClusterReader: Sendable {
     _ body: () async throws -> Value
   ) async throws -> ReadResult<Value> {
     if let error = state.withLock({ $0.timeoutErrorsByKind[kind] }) {
-      if reportsFailure { recordFailure(kind, in: namespace, error) }
+      if reportsFailure { record(.rejected(kind, error), in: namespace) }
       return .failed(reason: error.summary)
     }
     do {
@@ -101,9 +129,9 @@ package final class ClusterReader: Sendable {
           state.hasServerResponded = true
         }
       }
-      if error.isNotFound { return .notServed }
+      if await client.provesEmpty(error, of: kind) { return .notServed }
       if !error.isRBACDenied { state.withLock { $0.failedKinds[kind] = error.summary } }
-      if reportsFailure { recordFailure(kind, in: namespace, error) }
+      if reportsFailure { record(.rejected(kind, error), in: namespace) }
       return error.isRBACDenied ? .forbidden : .failed(reason: error.summary)
     }
   }
@@ -113,16 +141,23 @@ package final class ClusterReader: Sendable {
     state.withLock { change(&$0.readIssues) }
   }
 
-  /// Records a kind that could not be read.
-  func recordFailure(_ kind: ResourceKind, in namespace: String?, _ error: KubernetesError) {
-    let scope = namespace.map { " in \($0)" } ?? ""
+  /// Records a kind or an object that could not be read.
+  func record(_ failure: ReadFailure, in namespace: String?) {
+    let kind = failure.kind
+    let resource = kind.plural + (namespace.map { " in \($0)" } ?? "")
     state.withLock { state in
       state.unreadableKinds.insert(kind)
-      if error.isRBACDenied {
-        state.readIssues.forbiddenResources.insert(kind.plural + scope)
-      } else {
-        state.failedKinds[kind] = error.summary
-        state.readIssues.failedRequests.insert("\(kind.plural)\(scope): \(error.summary)")
+      switch failure {
+      case .rejected(_, let error) where error.isRBACDenied:
+        state.readIssues.forbiddenResources.insert(resource)
+      case .rejected, .notListed:
+        let reason = failure.requestError?.summary ?? failure.description
+        state.failedKinds[kind] = reason
+        state.readIssues.failedRequests.insert("\(resource): \(reason)")
+      case .undecodable(let object):
+        state.failedKinds[kind] = failure.description
+        state.undecodableObjects.append(object)
+        state.readIssues.undecodableObjects.insert(failure.description)
       }
     }
   }

@@ -17,8 +17,10 @@ extension ConversionInput {
     } catch let error as KubernetesError where error.isForbidden {
       // The command-line tools' RBAC role can read this ConfigMap only under its default name.
       let name = LegacyDocument.configMapName
-      configMaps =
-        try await client.find(ConfigMap.self, name, namespace: namespace).map { [$0] } ?? []
+      let configMap = try await client.find(ConfigMap.self, name, namespace: namespace)
+      // The configuration may be in a ConfigMap with another name.
+      if configMap == nil, addressPools.isEmpty { throw error }
+      configMaps = configMap.map { [$0] } ?? []
     }
     try self.init(
       namespace: namespace, configMaps: configMaps, addressPools: addressPools, bgpPeers: bgpPeers,
@@ -27,14 +29,10 @@ extension ConversionInput {
 }
 
 extension APIClient {
-  /// Lists the objects, or returns an empty array if the API server does not serve the kind.
+  /// Lists the objects, or returns an empty array if the kind is confirmed to be missing.
   fileprivate func listIfServed<R: KubernetesResource>(
     _ type: R.Type, in namespace: String
   ) async throws -> [R] {
-    do {
-      return try await list(type, namespace: namespace).items
-    } catch let error as KubernetesError where error.isNotFound {
-      return []
-    }
+    try await unlessAbsent(R.resource) { try await list(type, namespace: namespace).items } ?? []
   }
 }

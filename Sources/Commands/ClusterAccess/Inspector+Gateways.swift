@@ -9,16 +9,15 @@ extension Inspector {
   ///
   /// - Throws: `InspectionError` if there is no such Gateway, or if it has no Service.
   package func explain(gateway name: NamespacedName) async throws -> [Explanation] {
-    let gateway: GatewayChecker
-    do {
-      gateway = GatewayChecker(
-        name,
-        try await client.get(GatewayChecker.resource, name.name, namespace: name.namespace))
-    } catch let error as KubernetesError where error.isNotFound {
+    guard
+      let object = try await client.find(
+        GatewayChecker.resource, name.name, namespace: name.namespace)
+    else {
       throw InspectionError(
         "Gateway \"\(name.name)\" not found in namespace \(name.namespace); for a Service in the namespace \"gateway\", use svc/NAME -n gateway"
       )
     }
+    let gateway = GatewayChecker(name, object)
     var services: [Service] = []
     for (namespace, labels) in gateway.serviceSelectors where services.isEmpty {
       do {

@@ -23,7 +23,9 @@ extension Inspector {
     cluster.copyReadFailures(from: reader)
     try cluster.requireReadable(
       Service.resource, Node.resource, Namespace.resource, EndpointSlice.resource,
-      IPAddressPool.resource, L2Advertisement.resource, ServiceL2Status.resource)
+      IPAddressPool.resource, L2Advertisement.resource, ServiceL2Status.resource,
+      BGPAdvertisement.resource, BGPPeer.resource, MetalLB.resource, Pod.resource,
+      Deployment.resource, DaemonSet.resource)
     let preview = try await MigrationPreview(
       ClusterReader(client: client), cluster: cluster, proposed: proposed)
     var report = try MigrationReport(services, endpoints: endpoints, in: cluster, preview: preview)
@@ -57,9 +59,7 @@ extension MigrationPreview {
     {
       configMap = try await reader.client.find(ConfigMap.self, name, namespace: namespace)
     }
-    let groups = try await reader.client.getJSON("/apis").elements("groups").compactMap {
-      $0["name"]?.stringValue
-    }
+    let groups = try await reader.client.apiGroups()
     var metalLB =
       proposed ?? cluster.metalLB ?? MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
     metalLB.metadata.namespace = namespace
@@ -109,13 +109,8 @@ extension MigrationPreview {
       let result = try await reader.read(kind, in: scope) {
         try await reader.client.list(kind, namespace: scope).items
       }
-      switch result {
-      case .found(let items): objects += items.map { RenderedObject(resource: kind, value: $0) }
-      case .notServed: break
-      case .forbidden: readFailures.append(ReadFailure.forbidden.message(kind.plural))
-      case .failed(let reason):
-        readFailures.append(ReadFailure.failed(reason: reason).message(kind.plural))
-      }
+      objects += result.items.map { RenderedObject(resource: kind, value: $0) }
+      if let failure = result.failure { readFailures.append(failure.message(kind.plural)) }
     }
     try checkReferences(in: objects, namespaceLabels: labels ?? [:])
   }
@@ -158,12 +153,7 @@ extension ClusterReader {
     let result = try await read(kind, in: namespace) {
       try await client.list(kind, namespace: namespace).items
     }
-    switch result {
-    case .found(let objects): return objects
-    case .notServed: return nil
-    case .forbidden: throw InspectionError(ReadFailure.forbidden.message(kind.plural))
-    case .failed(let reason):
-      throw InspectionError(ReadFailure.failed(reason: reason).message(kind.plural))
-    }
+    if let failure = result.failure { throw InspectionError(failure.message(kind.plural)) }
+    return result.value
   }
 }

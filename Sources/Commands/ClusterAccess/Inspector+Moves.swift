@@ -1,5 +1,6 @@
 import Announcement
 package import ChangePlanning
+import ClusterConfiguration
 import ClusterModel
 import Diagnosis
 import KubernetesAPI
@@ -14,6 +15,9 @@ extension Inspector {
     let (cluster, services, endpoints) = try await readPlanInputs(draining: node)
     guard cluster.nodes?.contains(where: { $0.metadata.name == node }) == true else {
       throw InspectionError("node \"\(node)\" not found")
+    }
+    if cluster.configuration.pools.contains(where: { !$0.bgpAdvertisements.isEmpty }) {
+      try cluster.requireReadable(BGPPeer.resource)
     }
     var plan = DrainPlan(node, services: services, endpoints: endpoints, in: cluster)
     if cluster.hasConnectionHandover {
@@ -68,7 +72,7 @@ extension Inspector {
   ///   addresses.
   package func rebalance(if shouldExecute: (RebalancePlan) throws -> Bool) async throws {
     let (cluster, services, endpoints) = try await readPlanInputs()
-    try cluster.requireReadable(ServiceL2Status.resource)
+    try cluster.requireReadable(ServiceL2Status.resource, ConfigurationState.resource)
     guard cluster.hasStatusObjects(for: .layer2) else {
       throw InspectionError(
         "this installation does not support rebalancing: the \(ServiceL2Status.resource.plural) CRD is not installed"
@@ -98,7 +102,10 @@ extension Inspector {
     // Unreadable objects would count as absent, and the plan would be wrong.
     try cluster.requireReadable(
       Service.resource, Node.resource, Pod.resource, IPAddressPool.resource,
-      L2Advertisement.resource, BGPAdvertisement.resource)
+      L2Advertisement.resource, BGPAdvertisement.resource, DaemonSet.resource)
+    if cluster.components?.loadBalancerClass == nil, cluster.metalLB == nil {
+      try cluster.requireReadable(Deployment.resource, MetalLB.resource)
+    }
     cluster.updateNodes(from: try await queryNodes(in: cluster, except: node).responses)
     let ownClass = cluster.loadBalancerClass ?? ""
     let services = all.filter {
@@ -111,6 +118,10 @@ extension Inspector {
         try await reader.endpoints(ofLocalPolicyServices: services)
       }
     cluster.copyReadFailures(from: reader)
+    // With the policy Local, the endpoints determine which nodes can take over.
+    if services.contains(where: { $0.spec?.externalTrafficPolicy == .local }) {
+      try cluster.requireReadable(EndpointSlice.resource)
+    }
     cluster.rankSharedAddresses(of: services, endpoints: endpoints)
     return (cluster, services, endpoints)
   }
@@ -129,7 +140,7 @@ extension RebalancePlan {
           .merge([
             "metadata": ["annotations": [AddressOwners.Record.successorAnnotation: .string(text)]]
           ]))
-      } catch let error as KubernetesError where error.isNotFound {
+      } catch let error as KubernetesError where error.isObjectNotFound {
         // Another node already owns the addresses.
         continue
       }

@@ -52,6 +52,10 @@ package struct Inspector: Sendable {
     try reader.throwIfServerUnresponsive()
     reader.updateReadIssues { $0.otherInstallations = location.otherNamespaces }
     var cluster = try await ClusterSnapshot(reader, location: location, now: time.wallClock)
+    // The wrong namespace would look like a cluster without MetalLB.
+    if let failure = location.searchFailure, cluster.components?.all.isEmpty == true {
+      throw failure
+    }
     // Only the speakers can determine whether a node that is not ready still announces.
     if sendsProbes, cluster.nodeHealth.hasUnconfirmedNodes {
       let results = try await nodeCache.results(now: time.now) { try await queryNodes(in: cluster) }
@@ -346,7 +350,7 @@ package struct Inspector: Sendable {
     let (services, isPartial) = try await found
     var inventory: ServiceInventory?
     var endpoints: [NamespacedName: UsableEndpoints] = [:]
-    if let services = services.value {
+    if let services = services.partialValue {
       try await reader.rankSharedAddresses(of: services, in: &cluster)
       inventory = ServiceInventory(services, in: cluster)
       // A Service of any type can occupy a pool address through `externalIPs`, which may explain why another Service is

@@ -23,6 +23,8 @@ package struct ClusterSnapshot: Sendable {
   /// The installed workloads, or nil if they cannot be read.
   package var components: InstalledComponents?
   package var metalLB: MetalLB?
+  /// The MetalLB resource without its spec, if the spec cannot be decoded. Its conditions still apply.
+  package var undecodableMetalLB: MetalLB?
   package var sources: ConfigurationSources
   package var assessment: ConfigurationAssessment
   /// The kinds that could not be read. Objects of these kinds may exist.
@@ -122,8 +124,26 @@ package struct ClusterSnapshot: Sendable {
     configurationProblems.filter { $0.object.reference.kind == BGPPeer.resource.kind }
   }
 
-  /// Returns whether all of the kinds could be read.
-  package func canRead(_ kinds: ResourceKind...) -> Bool { unreadableKinds.isDisjoint(with: kinds) }
+  /// Returns whether all objects of the kinds are known, including those from other sources of configuration.
+  package func canRead(_ kinds: ResourceKind...) -> Bool { unreadableInputs(of: kinds).isEmpty }
+
+  /// The other kinds that can define objects of a kind, or without which such objects are excluded as invalid.
+  private static let additionalInputs: [ResourceKind: [ResourceKind]] = [
+    IPAddressPool.resource: [AddressPool.resource, ConfigMap.resource],
+    L2Advertisement.resource: [AddressPool.resource, ConfigMap.resource],
+    BGPAdvertisement.resource: [AddressPool.resource, ConfigMap.resource, Community.resource],
+    BGPPeer.resource: [ConfigMap.resource, BFDProfile.resource],
+    BFDProfile.resource: [ConfigMap.resource],
+    Community.resource: [ConfigMap.resource],
+  ]
+
+  /// Returns the unreadable kinds among `kinds` and their additional inputs.
+  func unreadableInputs(of kinds: [ResourceKind]) -> [ResourceKind] {
+    guard !unreadableKinds.isEmpty else { return [] }
+    var seen: Set<ResourceKind> = []
+    let inputs = kinds + kinds.flatMap { Self.additionalInputs[$0, default: []] }
+    return inputs.filter { unreadableKinds.contains($0) && seen.insert($0).inserted }
+  }
 
   /// Explains why some kinds could not be read: the user lacks RBAC permissions, or a request failed.
   package func readFailureMessage(_ objects: String, _ kinds: ResourceKind...) -> String {
@@ -132,7 +152,10 @@ package struct ClusterSnapshot: Sendable {
 
   /// Explains why the kinds in a list could not be read.
   package func readFailureMessage(_ objects: String, _ kinds: [ResourceKind]) -> String {
-    let failures = kinds.compactMap { failedKinds[$0] }.map { ReadFailure.failed(reason: $0) }
+    let inputs = kinds + unreadableInputs(of: kinds)
+    let failures = inputs.compactMap { failedKinds[$0] }.map {
+      ReadFailureReason.failed(reason: $0)
+    }
     return (failures.first ?? .forbidden).message(objects)
   }
 
@@ -140,7 +163,7 @@ package struct ClusterSnapshot: Sendable {
   ///
   /// - Throws: ``InspectionError`` if any of the kinds could not be read.
   package func requireReadable(_ kinds: ResourceKind...) throws(InspectionError) {
-    let unreadable = kinds.filter { unreadableKinds.contains($0) }
+    let unreadable = unreadableInputs(of: kinds)
     guard !unreadable.isEmpty else { return }
     throw InspectionError(readFailureMessage(unreadable.map(\.plural).formattedList(), unreadable))
   }
@@ -154,7 +177,7 @@ package struct ClusterSnapshot: Sendable {
       }
   }
 
-  /// Whether the pools can be read. Without them, addresses cannot be evaluated.
+  /// Whether all pools can be read. Otherwise, an address outside the known pools cannot be evaluated.
   package var canReadPools: Bool { canRead(IPAddressPool.resource) }
 
   /// The load balancer class that this installation handles. It is empty if the installation handles Services without a

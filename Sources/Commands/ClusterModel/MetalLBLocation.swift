@@ -4,8 +4,8 @@ package struct MetalLBLocation: Sendable, Hashable {
   package var namespace: String
   /// Other namespaces that contain speakers.
   package var otherNamespaces: [String] = []
-  /// Whether the namespace was specified by the user or found in the cluster. False if the default was assumed.
-  package var isKnown = true
+  /// The error to report if the default namespace was assumed although other namespaces could not be searched.
+  package var searchFailure: InspectionError?
 
   package init(namespace: String) { self.namespace = namespace }
 

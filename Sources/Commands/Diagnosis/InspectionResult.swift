@@ -25,6 +25,7 @@ extension SessionReport {
     case nil: break
     }
     if sessions.contains(where: \.isDown) { return .broken }
+    guard peerReadFailure == nil else { return .unclear }
     let isHealthy = sessions.allSatisfy { $0.isEstablished || $0.isAdministrativelyDown }
     return isHealthy && sessions.contains(where: \.isEstablished) ? .works : .unclear
   }

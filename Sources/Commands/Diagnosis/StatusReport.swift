@@ -104,7 +104,8 @@ package struct StatusReport: Sendable {
       cluster.canRead(
         KubernetesAPI.Node.resource, Pod.resource, L2Advertisement.resource,
         BGPAdvertisement.resource,
-        BGPPeer.resource, ConfigurationState.resource)
+        BGPPeer.resource, ConfigurationState.resource, MetalLB.resource),
+      readIssues.undecodableObjects.isEmpty
     else { return .unclear }
     guard unresponsiveNodes.isEmpty, !isUpdating else { return .unclear }
     let hasUnknownSessions = nodes.contains { $0.establishedSessionCount == nil }

@@ -244,7 +244,8 @@ struct InstallPlan {
     let label = NodeState.exclusionLabel
     let areAllLabeled = target.nodes.allSatisfy { $0.metadata.labels[label] != nil }
     let honorsLabel =
-      spec.extensions?.exclusionLabelPolicy != .ignore && spec.extensions?.speakers != .disabled
+      spec.withoutUnknownValues.extensions?.exclusionLabelPolicy != .ignore
+      && spec.extensions?.speakers != .disabled
     guard !target.isRunning, !target.nodes.isEmpty, areAllLabeled, honorsLabel else { return nil }
     return Finding(
       .warning, "no node may announce addresses, because every node has the label \(label)",

@@ -14,7 +14,7 @@ extension Installer {
   package func install(_ request: InstallRequest, isDryRun: Bool) async throws {
     try require([await checkInstallPermissions()])
     var plan = InstallPlan(
-      request: request, target: try await readTarget(findsDamage: true), commands: commands)
+      request: request, target: try await readTargetForInstall(), commands: commands)
     try require(plan.checks())
     try require(await checkAdmission(of: &plan))
     guard !isDryRun else {
@@ -137,7 +137,8 @@ extension Installer {
     }
     reportSuccess("the operator and the webhook server are ready")
     try await wait(for: "the controller and the speakers", diagnosing: namespace) {
-      try await find(metalLB)?.decode(MetalLB.self).isAvailable == true
+      try await client.find(MetalLB.self, MetalLB.singletonName, namespace: namespace)?.isAvailable
+        == true
     }
     reportSuccess("the MetalLB resource is available")
   }
@@ -177,12 +178,12 @@ extension Installer {
   }
 
   private func createIfMissing(_ object: RenderedObject) async throws {
-    guard try await find(object) == nil else { return }
     try await wait(for: "the API server to accept \(object)") {
-      // The kind is not found until its CRD is established.
-      try await ignoringNotFound { try await apply(object) } != nil
+      guard try await find(object) == nil else { return true }
+      try await apply(object)
+      reportSuccess("created \(object)")
+      return true
     }
-    reportSuccess("created \(object)")
   }
 
   /// Applies an object. Conflicts are overridden, because another installer may have left the CRDs behind.

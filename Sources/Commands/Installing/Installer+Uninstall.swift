@@ -1,3 +1,4 @@
+import ClusterAccess
 import ClusterModel
 package import KubernetesAPI
 import KubernetesClient
@@ -14,7 +15,7 @@ extension Installer {
   package func uninstall(confirm: () -> Bool) async throws {
     let kinds = try Self.manifestKinds() + [MetalLB.resource, DaemonSet.resource]
     try require([await checkPermissions(["delete": kinds])])
-    let target = try await readTarget(findsDamage: false)
+    let target = try await readTarget()
     let namespace = target.namespace
     if let failure = target.ownershipFailure() { try require([failure]) }
     let installed = try await installedObjects(in: target)
@@ -51,7 +52,8 @@ extension Installer {
     installation.createsNamespace = false
     var installed: [RenderedObject] = []
     for object in try installation.objects() {
-      guard let stored = try await find(object).map({ try LiveObject($0) }) else { continue }
+      guard let value = try await find(object) else { continue }
+      let stored = try object.resource.decoding(value) { try LiveObject($0) }
       if let owner = stored.packageManager { try require([owner.failure(for: stored)]) }
       installed.append(object)
     }
@@ -86,8 +88,8 @@ extension Installer {
       try await havePodsStopped([ComponentName.controller, ComponentName.speaker], in: namespace)
     }
     // A separate frr-k8s installation would keep advertising the speakers' routes.
-    let configurations = try await ignoringNotFound {
-      try await client.list(FRRConfiguration.self).items
+    let configurations = try await client.unlessAbsent(FRRConfiguration.resource) {
+      try await client.listSeparately(FRRConfiguration.self, namespace: nil).objects
     }
     for object in configurations ?? [] where object.isWrittenBySpeaker {
       try await delete(FRRConfiguration.resource, object.metadata.namespacedName)
@@ -109,7 +111,7 @@ extension Installer {
       if !isOperatorBinding { try await delete(object.resource, object.name) }
     }
     // Delete this binding last, so that an interrupted run can still find the namespace.
-    try await ignoringNotFound {
+    try await client.unlessAbsent(ClusterRoleBinding.resource) {
       try await client.delete(ClusterRoleBinding.self, Installation.operatorRoleBindingName)
     }
   }
@@ -123,7 +125,7 @@ extension Installer {
   }
 
   package func delete(_ kind: ResourceKind, _ name: NamespacedName) async throws {
-    try await ignoringNotFound {
+    try await client.unlessAbsent(kind) {
       try await client.delete(kind, name.name, namespace: name.namespace)
     }
   }

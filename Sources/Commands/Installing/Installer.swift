@@ -89,49 +89,56 @@ package struct Installer: Sendable {
       advice: [.nextStep("run this command as a user with the cluster-admin role")])
   }
 
-  /// - Parameter findsDamage: Whether to also look for objects and CRDs that need a repair.
-  func readTarget(findsDamage: Bool) async throws -> InstallTarget {
-    let groups = try await client.getJSON("/apis")["groups"]?.arrayValue ?? []
+  /// Reads what both `install` and `uninstall` need.
+  func readTarget() async throws -> InstallTarget {
+    let groups = try await client.apiGroups()
     let deployments = try await objects(Deployment.resource)
     let daemonSets = try await objects(DaemonSet.resource)
     let namespace = try await resolveNamespace(deployments: deployments)
 
     var target = InstallTarget(
-      platform: Platform(apiGroups: groups.compactMap { $0["name"]?.stringValue }),
+      platform: Platform(apiGroups: groups),
       namespace: namespace, workloads: deployments + daemonSets)
-    target.nodes = try await client.list(Node.self).items
-    target.namespaceObject = try await client.find(Namespace.self, namespace)
-    target.metalLB = try await client.find(
-      MetalLB.self, MetalLB.singletonName, namespace: namespace)
     for kind in [Self.statefulSets, Self.cronJobs] {
       target.workloads += try await objects(kind, in: namespace)
     }
-    let reader = ClusterReader(client: client)
-    let snapshot = try await Inspector(client: client, metalLBNamespace: namespace)
-      .readSnapshot(using: reader)
-    try snapshot.requireReadable(
-      IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource)
-    target.pools = snapshot.configuration.pools
-    target.l2Advertisements = snapshot.sources.l2Advertisements
     target.loadBalancers = try await client.list(Service.self).items.filter {
       $0.spec?.type == .loadBalancer
     }
-    if findsDamage {
-      target.drift = try await reader.installationDrift(in: snapshot)
-      for name in InstalledCRD.names
-      where try await client.find(InstalledCRD.self, name)?.isOutdated == true {
-        target.outdatedCRDs.append(name)
-      }
-    }
-
-    target.platformInfo.version = KubernetesVersion(try await client.getJSON("/version"))
-    for node in target.nodes { target.platformInfo.add(node) }
     for (kind, workloads) in [(Deployment.resource, deployments), (DaemonSet.resource, daemonSets)]
     {
       for workload in workloads {
         target.platformInfo.add(workload: workload.value, kind, ownNamespace: namespace)
       }
     }
+    return target
+  }
+
+  /// Also reads the configuration, the platform, and the objects and CRDs that need a repair.
+  func readTargetForInstall() async throws -> InstallTarget {
+    var target = try await readTarget()
+    let namespace = target.namespace
+    target.nodes = try await client.list(Node.self).items
+    target.namespaceObject = try await client.find(Namespace.self, namespace)
+    target.metalLB = try await client.find(
+      MetalLB.self, MetalLB.singletonName, namespace: namespace)
+    let snapshot = try await Inspector(client: client, metalLBNamespace: namespace)
+      .readSnapshot(using: ClusterReader(client: client))
+    try snapshot.requireReadable(
+      IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource,
+      Deployment.resource, DaemonSet.resource)
+    target.pools = snapshot.configuration.pools
+    target.l2Advertisements = snapshot.sources.l2Advertisements
+    let reader = ClusterReader(client: client)
+    target.drift = try await reader.installationDrift(in: snapshot)
+    try reader.requireEverythingRead()
+    for name in InstalledCRD.names
+    where try await client.find(InstalledCRD.self, name)?.isOutdated == true {
+      target.outdatedCRDs.append(name)
+    }
+
+    target.platformInfo.version = KubernetesVersion(try await client.getJSON("/version"))
+    for node in target.nodes { target.platformInfo.add(node) }
     for key in PlatformInfo.configMaps {
       if let found = try await client.find(ConfigMap.self, key.name, namespace: key.namespace) {
         target.platformInfo.add(configMap: found)
@@ -156,31 +163,21 @@ package struct Installer: Sendable {
     return namespace
   }
 
-  /// Lists the objects of a kind. The list is empty if the cluster does not serve the kind.
+  /// Lists the objects of a kind. The list is empty if the kind is confirmed to be missing.
   package func objects(_ kind: ResourceKind, in namespace: String? = nil, selector: String? = nil)
     async throws -> [LiveObject]
   {
-    try await ignoringNotFound {
+    try await client.unlessAbsent(kind) {
       try await client.list(
         kind, namespace: namespace, options: ListOptions(labelSelector: selector)
       )
-      .items.map { try LiveObject($0) }
+      .items.map { item in try kind.decoding(item) { try LiveObject($0) } }
     } ?? []
   }
 
   /// Returns the stored version of an object, or nil if it does not exist.
   func find(_ object: RenderedObject) async throws -> JSONValue? {
-    try await ignoringNotFound {
-      try await client.get(object.resource, object.name.name, namespace: object.name.namespace)
-    }
-  }
-
-  func ignoringNotFound<Value>(_ request: () async throws -> Value) async throws -> Value? {
-    do {
-      return try await request()
-    } catch let error as KubernetesError where error.isNotFound {
-      return nil
-    }
+    try await client.find(object.resource, object.name.name, namespace: object.name.namespace)
   }
 
   /// Returns the report of `status`.
@@ -201,7 +198,8 @@ package struct Installer: Sendable {
     }
   }
 
-  /// Repeats `isDone` until it returns true, also after transient errors.
+  /// Repeats `isDone` until it returns true, also after transient errors. A kind is not found until its CRD is
+  /// established, so that error counts as transient.
   ///
   /// - Parameter namespace: The namespace of the installation whose first problem is shown if the step takes long.
   /// - Throws: ``Stopped`` after the timeout.
@@ -216,7 +214,9 @@ package struct Installer: Sendable {
       var cause: Finding?
       do {
         if try await isDone() { return }
-      } catch let error as KubernetesError where error.isTransient {
+      } catch let error as KubernetesError
+        where error.isTransient || error.isNotFound && !error.isObjectNotFound
+      {
         cause = Finding(.warning, error.description)
       }
       if !hasShownSubject { write(style.faint("waiting   for \(subject)") + "\n") }

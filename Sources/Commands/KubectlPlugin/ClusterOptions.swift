@@ -129,13 +129,7 @@ package struct ClusterOptions: ParsableArguments {
     let location = try await MetalLBLocation(named: nil, reader: reader)
     try reader.throwIfServerUnresponsive()
     // Fail instead of guessing, because the wrong namespace would look like an installation without any objects.
-    guard location.isKnown || reader.failedKinds.isEmpty else {
-      let kinds = reader.failedKinds.map { "\($0.key.plural) (\($0.value))" }.sorted()
-        .formattedList()
-      throw InspectionError(
-        "cannot detect the MetalLB namespace: failed to list \(kinds); try again, or specify --metallb-namespace"
-      )
-    }
+    if let failure = location.searchFailure { throw failure }
     return location.namespace
   }
 

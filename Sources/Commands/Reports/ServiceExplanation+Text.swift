@@ -98,12 +98,21 @@ extension String {
 }
 
 extension ReadIssues {
+  private static let undecodableObjectLimit = 5
+
   /// Formats the issues as a footer for a command's output.
   package func text(commands: CommandBuilder, style: TerminalStyle = .plain) -> String {
     var commands = commands
     commands.user = user
     var lines = failedRequests.sorted().map { style.paragraph("warning: failed to query \($0)") }
       .joined()
+    let undecodable = undecodableObjects.sorted()
+    for message in undecodable.prefix(Self.undecodableObjectLimit) {
+      lines += style.paragraph("warning: \(message)")
+    }
+    if undecodable.count > Self.undecodableObjectLimit {
+      lines += "… and \(undecodable.count - Self.undecodableObjectLimit) more\n"
+    }
     if let failure = webhookProbeFailure {
       lines += style.paragraph(
         "note: webhook reachability not checked: cannot create a pool as a dry run (\(failure.text))"
@@ -127,5 +136,7 @@ extension ReadIssues {
     return lines
   }
 
-  package var json: JSONValue { .strings(forbiddenResources.sorted() + failedRequests.sorted()) }
+  package var json: JSONValue {
+    .strings(forbiddenResources.sorted() + failedRequests.sorted() + undecodableObjects.sorted())
+  }
 }

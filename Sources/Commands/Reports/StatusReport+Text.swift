@@ -88,7 +88,7 @@ extension StatusReport {
           "no response from the speaker on \(unresponsiveNodes.formattedList())"
         } else if isUpdating {
           "some Pods are starting or stopping"
-        } else if cluster.failedKinds.isEmpty {
+        } else if cluster.failedKinds.isEmpty || !readIssues.undecodableObjects.isEmpty {
           "some resources could not be read"
         } else {
           "some API requests failed"
@@ -154,7 +154,7 @@ extension StatusReport {
     _ view: StatusView, name: String?, namespace: String?, isWide: Bool,
     _ style: TerminalStyle = .plain, commands: CommandBuilder
   ) throws(InspectionError) -> String {
-    if let name, names(in: view, namespace: namespace)?.contains(name) != true {
+    if let name, !names(in: view, namespace: namespace).contains(name) {
       throw notFoundError(name, in: view, namespace: namespace)
     }
     return style.wrapped(headline(style)) + "\n\n"
@@ -163,16 +163,13 @@ extension StatusReport {
       + readIssues.text(commands: commands, style: style)
   }
 
-  /// Returns the names of the objects in a view, or nil if they cannot be read.
-  private func names(in view: StatusView, namespace: String?) -> [String]? {
+  /// Returns the names of the objects in a view that could be read.
+  private func names(in view: StatusView, namespace: String?) -> [String] {
     switch view {
-    case .services:
-      inventory == nil ? nil : serviceRows(name: nil, namespace: namespace).map(\.name.name)
+    case .services: serviceRows(name: nil, namespace: namespace).map(\.name.name)
     // Include invalid pools, which appear only in the list of problems.
-    case .pools:
-      cluster.canReadPools
-        ? pools.map(\.name) + cluster.sources.ipAddressPools.map(\.metadata.name) : nil
-    case .nodes: cluster.nodes == nil ? nil : nodes.map(\.name)
+    case .pools: pools.map(\.name) + cluster.sources.ipAddressPools.map(\.metadata.name)
+    case .nodes: nodes.map(\.name)
     }
   }
 
@@ -181,16 +178,14 @@ extension StatusReport {
     _ name: String, in view: StatusView, namespace: String? = nil
   ) -> InspectionError {
     let object = "\(view == .services ? "Service" : String(view.rawValue.dropLast())) \"\(name)\""
-    guard let names = names(in: view, namespace: namespace) else {
-      let kind =
-        switch view {
-        case .services: Service.resource
-        case .pools: IPAddressPool.resource
-        case .nodes: KubernetesAPI.Node.resource
-        }
-      return InspectionError(cluster.readFailureMessage(object, kind))
-    }
-    let others = Set(names).sorted()
+    let (kind, isComplete) =
+      switch view {
+      case .services: (Service.resource, hasAllServices(in: namespace))
+      case .pools: (IPAddressPool.resource, cluster.canReadPools)
+      case .nodes: (KubernetesAPI.Node.resource, cluster.nodes != nil)
+      }
+    guard isComplete else { return InspectionError(cluster.readFailureMessage(object, kind)) }
+    let others = Set(names(in: view, namespace: namespace)).sorted()
     return InspectionError(
       "\(object) not found"
         + (view == .services ? namespace.map { " in namespace \($0)" } ?? "" : "")
@@ -212,6 +207,13 @@ extension StatusReport {
     }
   }
 
+  /// Returns whether no Service is missing from a namespace, or from the cluster if the namespace is nil.
+  private func hasAllServices(in namespace: String?) -> Bool {
+    guard let inventory else { return false }
+    // A user who may not list all Services gets those of the selected namespace.
+    return !inventory.isPartial || namespace != nil && cluster.failedKinds[Service.resource] == nil
+  }
+
   private func serviceRows(name: String?, namespace: String?) -> [ServiceInventory.Row] {
     let rows = (inventory?.rows ?? []) + (inventory?.unhandledRows ?? [])
     return rows.filter { row in
@@ -223,11 +225,11 @@ extension StatusReport {
   private func serviceText(
     name: String?, namespace: String?, isWide: Bool, style: TerminalStyle
   ) -> String {
-    guard inventory != nil else {
-      return cluster.readFailureMessage("Services", Service.resource) + "\n"
-    }
     let table = TextTable(serviceRows(name: name, namespace: namespace), isWide ? .wide : .list)
     guard table.isEmpty else { return table.text(style) }
+    guard hasAllServices(in: namespace) else {
+      return cluster.readFailureMessage("Services", Service.resource) + "\n"
+    }
     return "No Services of type LoadBalancer found"
       + (namespace.map { " in namespace \($0). Use -A to list all namespaces" } ?? "") + ".\n"
   }

@@ -40,9 +40,7 @@ struct InstallCRDsCommand: AsyncParsableCommand {
     for (plural, definition, conversion) in try HelmChart.definitions(namespace: namespace) {
       let name = "\(plural).\(metalLBGroup)"
       if let conversion {
-        do {
-          _ = try await client.get(resource, name)
-        } catch let error as KubernetesError where error.isNotFound {
+        if try await client.find(resource, name) == nil {
           _ = try await client.apply(definition, resource, fieldManager: Self.fieldManager)
         }
         // Apply the conversion webhook first, because a release of upstream's chart may still own it.
@@ -60,15 +58,13 @@ struct InstallCRDsCommand: AsyncParsableCommand {
     // they survive the switch to this chart.
     for (plural, _) in CustomResourceDefinitions.frrK8s {
       let name = "\(plural).\(frrK8sGroup)"
-      do {
-        let metadata = try await client.get(resource, name)["metadata"]?.decode(ObjectMeta.self)
-        guard metadata?.mayBelongToChart(in: namespace) == true else { continue }
-        let patch: JSONValue = [
-          "metadata": ["annotations": .strings(HelmChart.retentionAnnotations)]
-        ]
-        _ = try await client.patch(resource, name, .merge(patch))
-      } catch let error as KubernetesError where error.isNotFound {
-        continue
+      let metadata = try await client.find(InstalledCRD.self, name)?.metadata
+      guard metadata?.mayBelongToChart(in: namespace) == true else { continue }
+      let patch: JSONValue = [
+        "metadata": ["annotations": .strings(HelmChart.retentionAnnotations)]
+      ]
+      try await client.unlessAbsent(resource) {
+        try await client.patch(resource, name, .merge(patch))
       }
     }
   }

@@ -28,12 +28,14 @@ package struct AddressPoolAdmission: Sendable {
   ///   - pools: The AddressPools of one namespace.
   ///   - ipAddressPools: The IPAddressPools of the same namespace.
   ///   - rendered: The current entries of the ConfigMap.
+  ///   - errors: Errors that the caller has found, by pool name. The specs of these pools are ignored.
   package init(
-    pools: [AddressPool], ipAddressPools: [IPAddressPool], rendered: [LegacyPool]
+    pools: [AddressPool], ipAddressPools: [IPAddressPool], rendered: [LegacyPool],
+    errors: [String: FieldError] = [:]
   ) {
     let previous = Dictionary(rendered.map { ($0.name, $0) }) { first, _ in first }
     let candidates = pools.sortedByPrecedence.map {
-      Candidate($0, previousVersion: previous[$0.metadata.name])
+      Candidate($0, previousVersion: previous[$0.metadata.name], error: errors[$0.metadata.name])
     }
     let unchanged = candidates.filter(\.isUpToDate).map {
       Contender($0.pool, value: Source.addressPool($0))
@@ -70,10 +72,10 @@ package struct AddressPoolAdmission: Sendable {
     var version: Result<Version, FieldError>
     var previousVersion: Version?
 
-    init(_ pool: AddressPool, previousVersion entry: LegacyPool?) {
+    init(_ pool: AddressPool, previousVersion entry: LegacyPool?, error: FieldError?) {
       self.pool = pool
       previousVersion = entry.flatMap { try? Version($0) }
-      version = Result { () throws(FieldError) in try Version(pool) }
+      version = error.map(Result.failure) ?? Result { () throws(FieldError) in try Version(pool) }
     }
 
     /// Whether the existing ConfigMap entry needs no change. Conflicts are not considered.

@@ -30,6 +30,11 @@ struct AffectedComponents: Sendable, Hashable {
   ) {
     let object = problem.object
     includesController = problem.affectsPools
+    if sources.unreadable.contains(where: { $0.object == object }) {
+      // The current version may select any node, or have a floating IP hook.
+      if object.reference.kind == L2Advertisement.resource.kind { includesController = true }
+      return
+    }
     let specified: [LabelSelector]
     let effective: [[LabelSelector]]
     if let peer = sources.bgpPeers?.first(where: { object.refers(to: $0) })

@@ -71,17 +71,18 @@ package struct ConfigurationAssembler: Sendable {
     assessment.problems += deletedConfigMapProblems()
     assessment.configuration = ValidatedConfiguration(
       pools: pools.values.map(\.configured), peers: peers)
-    for problem in assessment.problems {
-      assessment.affectedComponents[problem] = AffectedComponents(
-        by: problem, in: assessment.configuration, sources, legacy)
-    }
     assessment.warnings += warnings(about: pools, peers: peers, sources: sources)
     assessment.warnings += sources.occupiedAddresses.warnings(about: assessment.configuration)
     assessment.warnings += sources.occupiedAddresses.subnetWarnings(about: assessment.configuration)
-    assessment.warnings += sources.ignoredFieldWarnings
+    assessment.warnings += sources.ignoredFieldWarnings + sources.unknownValueWarnings
     if sources.hasReturnPaths == false {
       assessment.warnings += assessment.configuration.disabledReturnPathWarnings(
         nodeLabels: nil)
+    }
+    assessment.reportUnreadableSources(of: sources)
+    for problem in assessment.problems {
+      assessment.affectedComponents[problem] = AffectedComponents(
+        by: problem, in: assessment.configuration, sources, legacy)
     }
     assessment.isAwaitingAddressPools = sources.hasUnrenderedAddressPools
     assessment.retainedAddresses = sources.retainedAddresses

@@ -12,6 +12,9 @@ package struct ConfigurationObject: Sendable, Hashable {
     self.entry = entry
   }
 
+  /// Whether ``reference`` identifies an object. It does not if the source is a whole kind.
+  package var isObject: Bool { reference.name?.isEmpty == false }
+
   /// Whether the source is a ConfigMap entry rather than a separate object.
   var isConfigMap: Bool { reference.kind == "ConfigMap" }
 }
@@ -20,7 +23,7 @@ extension ConfigurationObject: CustomStringConvertible {
   /// A description such as `IPAddressPool metallb-system/gold` or `ConfigMap metallb-system/config, pool "gold"`. A
   /// document that is not part of any object is described by the entry alone.
   package var description: String {
-    if let entry, (reference.name ?? "").isEmpty { return entry }
+    if let entry, !isObject { return entry }
     let object = "\(reference.kind ?? "object") \(reference.namespacedName)"
     return entry.map { "\(object), \($0)" } ?? object
   }
@@ -75,6 +78,8 @@ package struct FieldError: Error, Hashable {
     case invalidDocument = "InvalidDocument"
     /// The ConfigMap was deleted before objects replaced all of its entries.
     case configMapGone = "ConfigMapGone"
+    /// The object, its whole kind, or something that it refers to cannot be read.
+    case unreadable = "Unreadable"
   }
 
   /// Whether the error is a reference to a missing object. The object may still appear, because objects can be created
@@ -223,6 +228,10 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case unsupportedByBackend = "UnsupportedByBackend"
     /// A field has no effect, although its value differs from the actual behavior.
     case ignoredField = "IgnoredField"
+    /// A component cannot read something other than the configuration, such as a Service.
+    case unreadableInput = "UnreadableInput"
+    /// A field has an enum value that only a later version supports.
+    case unknownValue = "UnknownValue"
 
     /// Whether the warning is typically resolved by a later change, such as creating a referenced object.
     var mayResolveLater: Bool {
@@ -233,7 +242,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
       case .selfAnnouncedPool, .unknownInterface, .noInterface, .duplicateDefinition,
         .suspiciousAddresses, .occupiedAddresses, .differentOwnership, .nothingMovesAddresses,
         .portInUse, .noHostRules, .noReturnPath, .emptyPassword, .unsupportedByBackend,
-        .ignoredField, .outsideSubnet, .inheritedAdvertisement:
+        .ignoredField, .unknownValue, .outsideSubnet, .inheritedAdvertisement, .unreadableInput:
         false
       }
     }

@@ -10,6 +10,23 @@ extension ConfigurationSources {
       }
   }
 
+  /// Warnings about the enum values of a later version. The enums outside `spec.extensions` have no default, so an unknown
+  /// value there is an error.
+  var unknownValueWarnings: [ConfigurationWarning] {
+    var warnings: [ConfigurationWarning] = []
+    func check(_ extensions: (some SchemaChecked)?, of object: some KubernetesResource) {
+      for message in extensions?.schemaViolations.unknownValues ?? [] {
+        warnings.append(
+          ConfigurationWarning(object: ConfigurationObject(object), reason: .unknownValue, message))
+      }
+    }
+    for pool in ipAddressPools.sortedByPrecedence { check(pool.spec.extensions, of: pool) }
+    for item in l2Advertisements.sortedByPrecedence { check(item.spec?.extensions, of: item) }
+    for item in bgpAdvertisements.sortedByPrecedence { check(item.spec?.extensions, of: item) }
+    for peer in knownPeers.sortedByPrecedence { check(peer.spec.extensions, of: peer) }
+    return warnings
+  }
+
   private func unsupportedFieldWarnings(for advertisement: BGPAdvertisement)
     -> [ConfigurationWarning]
   {

@@ -17,6 +17,8 @@ package struct ConfigurationSources: Sendable {
   package var addressPools: [AddressPool]
   /// Whether AddressPools exist, but the ConfigMap that should contain them does not. Only the controller sets this.
   package var hasUnrenderedAddressPools = false
+  /// The objects and kinds that exist or may exist, but cannot be read.
+  package var unreadable: [UnreadableSource] = []
   /// The Namespaces, for evaluating the namespace selectors of pools. Only the controller needs them.
   package var namespaces: [Namespace]
   /// The Secrets in MetalLB's namespace, by name. Nil for components that do not need passwords, in which case

@@ -62,7 +62,7 @@ extension ConfiguredBGPAdvertisement {
     var attributes = RouteAttributes()
     attributes.localPref = entry.localPref.flatMap { $0 == 0 ? nil : $0 }
     self.init(
-      source: source, aggregationLength: Int(lengths.0), aggregationLengthV6: Int(lengths.1),
+      source: source, aggregationLength: lengths.0, aggregationLengthV6: lengths.1,
       attributes: attributes,
       communities: try ParsedBGPAdvertisement.resolveCommunities(
         entry.communities, among: communities, field: "\(field).communities"))

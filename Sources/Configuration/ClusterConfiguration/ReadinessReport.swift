@@ -19,6 +19,7 @@ package struct ReadinessReport: Sendable {
       }
     }
     for kind in ConfigurationSources.currentKinds { addGenerations(of: kind) }
+    for source in sources.unreadable { generations[source.object] = source.metadata?.generation }
     self.generations = generations
     problems = Dictionary(grouping: assessment.problems, by: \.object)
     warnings = Dictionary(grouping: assessment.warnings, by: \.object)

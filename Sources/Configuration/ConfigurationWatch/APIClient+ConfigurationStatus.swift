@@ -9,16 +9,15 @@ extension APIClient {
   package func updateConfigurationStatus<R: ConfigurationResource>(
     _ object: R, options: WriteOptions = WriteOptions()
   ) async throws -> R {
-    if let peer = object as? BGPPeer { try await checkConversion(of: peer) }
+    if R.resource == BGPPeer.resource { try await checkConversion(ofPeer: object.namespacedName) }
     return try await updateStatus(object, options: options)
   }
 
   /// Without the conversion webhook, the API server would accept an update, but discard the peer's `managedFields`.
   /// Server-side apply would then no longer remove the fields that a user deletes from the manifest.
-  private func checkConversion(of peer: BGPPeer) async throws {
+  private func checkConversion(ofPeer key: NamespacedName) async throws {
     var oldKind = BGPPeer.resource
     oldKind.version = "v1beta1"
-    let key = peer.namespacedName
     let live = try await get(BGPPeer.resource, key.name, namespace: key.namespace)
     let managers = live[path: ["metadata", "managedFields"]]?.arrayValue ?? []
     guard managers.contains(where: { $0["apiVersion"]?.stringValue == oldKind.apiVersion }) else {

@@ -11,7 +11,7 @@ package import Timekeeping
 /// `ConfigurationSources` of the controller or a speaker.
 package struct ConfigurationInformers: Sendable {
   /// Selects the additional kinds to watch, which only some components need.
-  package struct Options: Sendable, Hashable {
+  package struct Options: Sendable {
     /// Whether to always watch Namespaces. If false, the watch starts when a pool combines `announceForClasses` with
     /// namespace selectors.
     package var watchesNamespaces = false
@@ -22,6 +22,9 @@ package struct ConfigurationInformers: Sendable {
     package var requiresAdvertisements = false
     /// Whether to read ``ConfigurationInformers/frrExtras``.
     package var watchesFRRExtras = false
+    /// Returns whether the component runs with the RBAC rules of upstream's controller, which may permit neither reading
+    /// ConfigMaps nor watching BGPPeers. If so, a denial for these kinds is not an error.
+    package var hasUpstreamControllerRules: @Sendable () -> Bool = { false }
 
     package init() {}
   }
@@ -35,18 +38,16 @@ package struct ConfigurationInformers: Sendable {
   private let configMapName: String
   private let namespaces: Informer<Namespace>
   private let secrets: Informer<Secret>?
-  private let client: APIClient
   private let namespace: String
-  private let time: TimeSource
+  private let options: Options
 
   /// - Parameter namespace: MetalLB's namespace.
   package init(
     client: APIClient, namespace: String, configMapName: String, options: Options = Options(),
     time: TimeSource, logger: Logger
   ) {
-    self.client = client
     self.namespace = namespace
-    self.time = time
+    self.options = options
     self.configMapName = configMapName
     // Pools are always required, so that a failed request is never mistaken for an empty list.
     var required: Set = [IPAddressPool.resource]
@@ -114,34 +115,26 @@ package struct ConfigurationInformers: Sendable {
     var needed = [BGPPeer.resource, BGPAdvertisement.resource]
     needed += sources.knownPeers.flatMap(\.referencedKinds)
     needed += sources.bgpAdvertisements.flatMap(\.referencedKinds)
-    if configMaps.store.values.legacyConfiguration(named: configMapName) != nil {
+    if legacyConfigMap != nil {
       needed += [BFDProfile.resource, Community.resource]
     }
     return unsynced.intersection(needed)
+  }
+
+  private var legacyConfigMap: ConfigMap? {
+    configMaps.store.list().partial.legacyConfiguration(named: configMapName)
+  }
+
+  /// Returns whether the API server denies access to a kind, and upstream's RBAC rules explain the denial.
+  package func isDeniedByUpstreamRules(_ informer: Informer<some KubernetesResource>) -> Bool {
+    informer.store.availability.rejection?.isForbidden == true
+      && options.hasUpstreamControllerRules()
   }
 
   /// Waits until every informer has synced, except for the ``bgpInformers``.
   package func waitForSync() async throws {
     for informer in allInformers where !Self.bgpKinds.contains(informer.kind) {
       try await informer.waitForSync()
-    }
-    try await verifyConfigMapAccess()
-  }
-
-  /// Waits until the ConfigMap informer is available or a direct request confirms that access is forbidden.
-  ///
-  /// An unreadable ConfigMap is treated as absent. Without this check, slow RBAC propagation would remove all pools
-  /// defined in the ConfigMap.
-  private func verifyConfigMapAccess() async throws {
-    while configMaps.unavailableError != nil {
-      do {
-        _ = try await client.list(ConfigMap.self, namespace: namespace)
-      } catch let error as KubernetesError where error.isForbidden {
-        return
-      } catch is KubernetesError {
-        // The request is repeated.
-      }
-      try await time.sleep(for: .seconds(1))
     }
   }
 
@@ -154,7 +147,7 @@ package struct ConfigurationInformers: Sendable {
       return try await configMaps.isUpToDate(comparing: \.data)
     } catch let error as KubernetesError where error.isForbidden {
       // With upstream's RBAC rules, the ConfigMap is not a source of pools.
-      return configMaps.unavailableError != nil && configMaps.store.count == 0
+      return isDeniedByUpstreamRules(configMaps) && configMaps.store.keys().partial.isEmpty
     }
   }
 
@@ -164,7 +157,7 @@ package struct ConfigurationInformers: Sendable {
       waitForSync: { try await waitForSync() }, subscribe: { enqueue in onChange { enqueue(()) } })
   }
 
-  /// Calls the handler after each relevant change to the sources. Status updates are ignored.
+  /// Calls the handler after each relevant change to the sources or their readability. Status updates are ignored.
   package func onChange(_ handler: @escaping @Sendable () -> Void) {
     customResources.onSpecChange(handler)
     configMaps.onChange { change in
@@ -173,17 +166,20 @@ package struct ConfigurationInformers: Sendable {
         handler()
       }
     }
+    configMaps.onReadabilityChange(handler)
     secrets?.onChange { _ in handler() }
+    secrets?.onReadabilityChange(handler)
+    namespaces.onReadabilityChange(handler)
     namespaces.onChange { change in
       // Ignore Namespace updates that leave the labels unchanged.
       if change.old?.metadata.labels != change.new?.metadata.labels { handler() }
     }
   }
 
-  /// The user-supplied lines to add to FRR's configuration.
+  /// The user-supplied lines to add to FRR's configuration. If they are unreadable, ``sources(nodes:backend:)`` reports it.
   package var frrExtras: String {
     let name = NamespacedName(namespace: namespace, name: Self.frrExtrasName)
-    return configMaps.store[name]?.data?["extras"] ?? ""
+    return configMaps.store.lookup(name).ifPresent?.data?["extras"] ?? ""
   }
 
   /// Returns the current sources from the caches, without the objects that refer to one of the ``awaitedKinds``.
@@ -193,16 +189,32 @@ package struct ConfigurationInformers: Sendable {
     nodes: [[String: String]]? = nil, backend: ConfigurationSources.Backend = .native
   ) -> ConfigurationSources {
     let unsynced = unsyncedKinds
+    // Read the failures first. If an informer recovers in between, objects are then not missing without a cause.
+    var unreadable = unreadableConfigMaps + namespaces.store.unreadableSources
+    unreadable += secrets?.store.unreadableSources ?? []
     var sources = ConfigurationSources(
-      legacy: configMaps.store.values.legacyConfiguration(named: configMapName),
-      namespaces: namespaces.store.values,
+      legacy: legacyConfigMap, namespaces: namespaces.store.list().partial,
       secrets: secrets.map { informer in
-        Dictionary(informer.store.values.map { ($0.metadata.name, $0) }) { first, _ in first }
+        Dictionary(informer.store.list().partial.map { ($0.metadata.name, $0) }) { first, _ in first
+        }
       }, nodes: nodes, backend: backend)
     customResources.populate(&sources)
+    if options.hasUpstreamControllerRules() {
+      sources.unreadable.removeAll { $0.kind == BGPPeer.resource && $0.metadata == nil }
+    }
+    sources.unreadable += unreadable
     sources.bgpPeers?.removeAll { !unsynced.isDisjoint(with: $0.referencedKinds) }
     sources.bgpAdvertisements.removeAll { !unsynced.isDisjoint(with: $0.referencedKinds) }
     return sources
+  }
+
+  /// The unreadable ConfigMaps that may contain configuration.
+  private var unreadableConfigMaps: [UnreadableSource] {
+    configMaps.store.unreadableSources.filter { source in
+      guard let metadata = source.metadata else { return !isDeniedByUpstreamRules(configMaps) }
+      return metadata.name == configMapName || ConfigMap(metadata: metadata).hasLegacyChartMetadata
+        || options.watchesFRRExtras && metadata.name == Self.frrExtrasName
+    }
   }
 }
 

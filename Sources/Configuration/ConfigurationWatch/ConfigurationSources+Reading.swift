@@ -5,29 +5,24 @@ import LegacyConfiguration
 package import MetalLBAPI
 
 extension ConfigurationSources {
-  /// A handler that is called for each kind that could not be read.
-  package typealias ReadFailureHandler = @Sendable (ResourceKind, KubernetesError) -> Void
+  /// A handler for each kind or object that cannot be read. Unless it throws, reading continues without those objects.
+  package typealias ReadFailureHandler = @Sendable (ReadFailure) throws -> Void
 
-  /// Reads the cluster's current configuration. Missing and forbidden kinds are treated as empty. Pools are the
-  /// exception, because the configuration cannot be checked without them.
+  /// Reads the cluster's current configuration. A kind that is confirmed to be missing has no objects.
   ///
   /// - Parameters:
   ///   - namespace: MetalLB's namespace.
   ///   - readsNodes: Whether to also read the nodes, and the addresses that the speakers report for them.
-  ///   - onReadFailure: Called for each kind whose request is forbidden, fails or times out. If set, all such kinds
-  ///     are treated as empty, including pools.
+  ///   - onReadFailure: The handler for unreadable kinds and objects. The default throws.
   package init(
-    reading client: APIClient, namespace: String,
-    readsNodes: Bool = true, onReadFailure: ReadFailureHandler? = nil
+    reading client: APIClient, namespace: String, readsNodes: Bool = true,
+    onReadFailure: @escaping ReadFailureHandler = { throw $0.requestError ?? $0 as any Error }
   ) async throws {
     typealias Mutation = @Sendable (inout ConfigurationSources) -> Void
     @Sendable func read<Kind: AnyConfigurationKind>(_ kind: Kind) async throws -> Mutation {
-      let (keyPath, isRequired) = (kind.objects, kind.resource == IPAddressPool.resource)
-      let objects =
-        isRequired && onReadFailure == nil
-        ? try await client.list(Kind.Object.self, namespace: namespace).items
-        : try await client.listIfReadable(
-          Kind.Object.self, namespace: namespace, onReadFailure: onReadFailure)
+      let keyPath = kind.objects
+      let objects = try await client.listIfReadable(
+        Kind.Object.self, namespace: namespace, onReadFailure: onReadFailure)
       return { sources in
         if let objects { sources[keyPath: keyPath] = objects }
       }
@@ -44,41 +39,34 @@ extension ConfigurationSources {
     async let nodes =
       readsNodes
       ? client.listIfReadable(Node.self, namespace: nil, onReadFailure: onReadFailure) : nil
-    // These objects only refine warnings and predictions, so a missing permission is not reported.
-    let ignored: ReadFailureHandler = { _, _ in }
     async let states =
-      readsNodes
-      ? client.listIfReadable(ConfigurationState.self, namespace: namespace, onReadFailure: ignored)
-      : nil
-    async let serviceCIDRs = client.listIfReadable(
-      ServiceCIDR.self, namespace: nil, onReadFailure: ignored)
-    async let apiServerSlices = client.listIfReadable(
+      readsNodes ? client.listHints(ConfigurationState.self, namespace: namespace) : []
+    async let serviceCIDRs = client.listHints(ServiceCIDR.self, namespace: nil)
+    async let apiServerSlices = client.listHints(
       EndpointSlice.self, namespace: OccupiedAddresses.apiServerSlice.namespace,
-      fieldSelector: OccupiedAddresses.apiServerSlice.selector, onReadFailure: ignored)
-    async let egressIPs = client.listIfReadable(
-      EgressIP.self, namespace: nil, onReadFailure: ignored)
-    async let infrastructures = client.listIfReadable(
-      Infrastructure.self, namespace: nil, onReadFailure: ignored)
-    async let retainedEntries = client.listIfReadable(
+      fieldSelector: OccupiedAddresses.apiServerSlice.selector)
+    async let egressIPs = client.listHints(EgressIP.self, namespace: nil)
+    async let infrastructures = client.listHints(Infrastructure.self, namespace: nil)
+    async let retainedEntries = client.listHints(
       ConfigMap.self, namespace: namespace,
-      fieldSelector: "metadata.name=\(RetainedAddresses.configMapName)",
-      onReadFailure: ignored)
-    async let metalLBs = client.listIfReadable(
-      MetalLB.self, namespace: namespace, onReadFailure: onReadFailure)
-    let metalLB = try await metalLBs?.first { $0.metadata.name == MetalLB.singletonName }
-    let namesBackend = metalLB?.spec?.bgpBackend?.isEmpty == false
-    let speakers =
-      namesBackend
-      ? nil : try await client.findSpeakers(in: namespace, isLenient: onReadFailure != nil)
+      fieldSelector: "metadata.name=\(RetainedAddresses.configMapName)")
+    let metalLB = try await client.listIfReadable(
+      MetalLB.self, namespace: namespace, fieldSelector: "metadata.name=\(MetalLB.singletonName)",
+      onReadFailure: onReadFailure)?.first
+    var speakers: DaemonSet?
+    if metalLB?.spec?.bgpBackend?.isEmpty != false {
+      speakers = try await client.listIfReadable(
+        DaemonSet.self, namespace: namespace, fieldSelector: "metadata.name=speaker",
+        onReadFailure: onReadFailure)?.first
+    }
     try await self.init(
       configMaps: configMaps ?? [], configMapName: LegacyDocument.configMapName, metalLB: metalLB,
       bgpType: speakers?.spec?.template.spec.bgpType ?? "")
     self.nodes = try await nodes?.map(\.metadata.labels)
     occupiedAddresses = try await OccupiedAddresses(
-      nodes ?? [], serviceCIDRs: serviceCIDRs ?? [], apiServerSlices: apiServerSlices ?? [],
-      egressIPs: egressIPs ?? [], infrastructures: infrastructures ?? [],
-      speakerStates: states ?? [])
-    retainedAddresses = RetainedAddresses.entries(of: try await retainedEntries?.first)
+      nodes ?? [], serviceCIDRs: serviceCIDRs, apiServerSlices: apiServerSlices,
+      egressIPs: egressIPs, infrastructures: infrastructures, speakerStates: states)
+    retainedAddresses = RetainedAddresses.entries(of: try await retainedEntries.first)
     for mutation in try await mutations { mutation(&self) }
   }
 
@@ -116,43 +104,63 @@ extension APIClient {
   package func speakerIdentities(in namespace: String) async throws -> SpeakerIdentities {
     // Read the states last, so that they include the speakers that have just become ready.
     let pods = try await listIfReadable(Pod.self, namespace: namespace)
-    let states: [ConfigurationState]?
+    var states: [ConfigurationState]?
     do {
-      states = try await list(ConfigurationState.self, namespace: namespace).items
-    } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
       // Without the CRD, as in older upstream installations, no speaker has identified itself.
-      states = error.isNotFound ? [] : nil
+      let list = try await unlessAbsent(ConfigurationState.resource) {
+        try await listSeparately(ConfigurationState.self, namespace: namespace)
+      }
+      // A speaker whose state is missing would be treated as an upstream speaker.
+      if list?.undecodable.isEmpty != false { states = list?.objects ?? [] }
+    } catch let error as KubernetesError where error.isForbidden {
+      states = nil
     }
     return SpeakerIdentities(pods: pods ?? [], states: states)
   }
 
-  /// - Parameter isLenient: Whether to treat the speakers as absent if they cannot be read for any reason.
-  fileprivate func findSpeakers(in namespace: String, isLenient: Bool) async throws -> DaemonSet? {
-    do {
-      return try await find(DaemonSet.self, "speaker", namespace: namespace)
-    } catch let error as KubernetesError
-      where error.isForbidden || isLenient && !error.affectsAllRequests
-    {
-      return nil
+  /// Returns whether the error of a request proves that the objects do not exist.
+  ///
+  /// The API server checks permissions first, so it also forbids a kind that it does not serve. Roles for an
+  /// installation without the operator typically omit the operator's kinds.
+  package func provesEmpty(_ error: KubernetesError, of kind: ResourceKind) async -> Bool {
+    guard error.isForbidden, [MetalLB.resource, AddressPool.resource].contains(kind) else {
+      return await provesAbsence(error, of: kind)
     }
+    return await isConfirmedMissing(kind)
   }
 
-  /// Lists objects, or returns `nil` if the kind is unknown or forbidden. If `onReadFailure` is set, other errors that
-  /// are specific to this request also return `nil`.
+  /// Lists the objects that can be decoded. Returns `nil` if the kind is confirmed to be missing, or if the request
+  /// fails and `onReadFailure` does not throw.
+  ///
+  /// - Parameter onReadFailure: The default tolerates a forbidden kind and undecodable objects.
   package func listIfReadable<R: KubernetesResource>(
     _ type: R.Type, namespace: String?, fieldSelector: String? = nil,
-    onReadFailure: ConfigurationSources.ReadFailureHandler? = nil
+    onReadFailure: ConfigurationSources.ReadFailureHandler = { try $0.throwIfRequestFailed() }
   ) async throws -> [R]? {
+    let list: (objects: [R], undecodable: [UndecodableObject])
     do {
-      return try await list(
-        type, namespace: namespace, options: ListOptions(fieldSelector: fieldSelector)
-      ).items
-    } catch let error as KubernetesError
-      where error.isNotFound || error.isForbidden
-      || onReadFailure != nil && !error.affectsAllRequests
-    {
-      if !error.isNotFound { onReadFailure?(R.resource, error) }
+      list = try await listSeparately(
+        type, namespace: namespace, options: ListOptions(fieldSelector: fieldSelector))
+    } catch let error as KubernetesError where !error.affectsAllRequests {
+      if await !provesEmpty(error, of: R.resource) {
+        try onReadFailure(.rejected(R.resource, error))
+      }
       return nil
+    }
+    for object in list.undecodable { try onReadFailure(.undecodable(object)) }
+    return list.objects
+  }
+
+  /// Lists objects that only refine warnings and predictions. Objects that cannot be read are omitted.
+  fileprivate func listHints<R: KubernetesResource>(
+    _ type: R.Type, namespace: String?, fieldSelector: String? = nil
+  ) async throws -> [R] {
+    do {
+      return try await listSeparately(
+        type, namespace: namespace, options: ListOptions(fieldSelector: fieldSelector)
+      ).objects
+    } catch let error as KubernetesError where !error.affectsAllRequests {
+      return []
     }
   }
 
@@ -160,17 +168,34 @@ extension APIClient {
   /// forbidden, lists only the ConfigMap with the given name.
   package func listConfigMaps(
     configuredName name: String, namespace: String,
-    onReadFailure: ConfigurationSources.ReadFailureHandler? = nil
-  ) async throws -> [ConfigMap]? {
-    // Even if listing fails, the single ConfigMap may still be readable.
-    let ignored: ConfigurationSources.ReadFailureHandler = { _, _ in }
-    if let all = try await listIfReadable(
-      ConfigMap.self, namespace: namespace, onReadFailure: onReadFailure == nil ? nil : ignored)
-    {
-      return all
+    onReadFailure: @escaping ConfigurationSources.ReadFailureHandler = {
+      try $0.throwIfRequestFailed()
     }
-    return try await listIfReadable(
-      ConfigMap.self, namespace: namespace, fieldSelector: "metadata.name=\(name)",
-      onReadFailure: onReadFailure)
+  ) async throws -> [ConfigMap]? {
+    do {
+      return try await listIfReadable(ConfigMap.self, namespace: namespace) { failure in
+        if let error = failure.requestError, error.isForbidden { throw error }
+        try onReadFailure(failure)
+      }
+    } catch let error as KubernetesError where error.isForbidden {
+      return try await listIfReadable(
+        ConfigMap.self, namespace: namespace, fieldSelector: "metadata.name=\(name)",
+        onReadFailure: onReadFailure)
+    }
+  }
+}
+
+extension ReadFailure {
+  /// The error of the request, or `nil` if no request has failed.
+  package var requestError: KubernetesError? {
+    switch self {
+    case .rejected(_, let error): error
+    case .notListed, .undecodable: nil
+    }
+  }
+
+  /// Throws the error of the request, unless it is a missing permission.
+  package func throwIfRequestFailed() throws {
+    if let requestError, !requestError.isForbidden { throw requestError }
   }
 }

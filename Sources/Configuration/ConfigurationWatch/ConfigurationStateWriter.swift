@@ -92,22 +92,25 @@ package final class ConfigurationStateWriter: Sendable {
         return .done
       }
     } catch let error as KubernetesError where error.isNotFound {
+      guard error.isObjectNotFound || states.availability == .notInstalled else { throw error }
       // The object was deleted between two requests, or the kind does not exist (yet).
       return .requeue(after: Self.retryInterval)
     }
   }
 
   private func write(_ assessment: ConfigurationAssessment?) async throws {
-    var existing = states[name]
-    if existing == nil {
+    let presence = states.lookup(name)
+    // Keep the status that the previous process wrote until there is a new assessment.
+    guard assessment != nil || presence.isAbsent else { return }
+    var existing = presence.ifPresent
+    // The response for an undecodable object would be undecodable too. Replacing its status may repair it.
+    let isUndecodable = if case .unknown(.undecodable) = presence { true } else { false }
+    if existing == nil, !isUndecodable {
       var object = ConfigurationState(
         metadata: ObjectMeta(
           name: name.name, namespace: name.namespace, labels: component.labels))
       if let owner = try await owner() { object.metadata.ownerReferences = [owner] }
       existing = try await client.apply(object, fieldManager: component.reconcilerName, force: true)
-    } else if assessment == nil {
-      // Keep the status that the previous process wrote until there is a new assessment.
-      return
     }
     var status = ConfigurationState.Status(
       assessment, by: component, metricsFailure: metricsEndpoint.failure,

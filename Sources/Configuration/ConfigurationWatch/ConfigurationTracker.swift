@@ -28,20 +28,12 @@ package final class ConfigurationTracker: Sendable {
   }
 
   private let sources: @Sendable () -> ConfigurationSources
-  private let retainedAddresses: @Sendable () -> [RetainedAddresses]
   private let time: TimeSource
   private let state = Mutex(State())
   private let assessment = Mutex<ConfigurationAssessment?>(nil)
 
-  /// - Parameters:
-  ///   - retainedAddresses: Returns the recorded Service addresses from pools that set `retainFor`. They seed the
-  ///     allocator, which tracks them from then on, so only the first assessment includes them.
-  ///   - sources: Returns the current sources.
-  package init(
-    time: TimeSource, retainedAddresses: @escaping @Sendable () -> [RetainedAddresses] = { [] },
-    sources: @escaping @Sendable () -> ConfigurationSources
-  ) {
-    self.retainedAddresses = retainedAddresses
+  /// - Parameter sources: Returns the current sources.
+  package init(time: TimeSource, sources: @escaping @Sendable () -> ConfigurationSources) {
     self.time = time
     self.sources = sources
   }
@@ -55,8 +47,7 @@ package final class ConfigurationTracker: Sendable {
   package func update(for consumer: ConfigurationConsumer? = nil) -> Update {
     // Hold the lock for the whole update, so that a later update never uses older sources.
     state.withLock { state in
-      var sources = sources()
-      if current == nil { sources.retainedAddresses = retainedAddresses() }
+      let sources = sources()
       var new = state.assembler.assemble(sources)
       if let consumer { new = new.filteringProblems(for: consumer) }
       let old = assessment.withLock { exchange(&$0, with: new) }

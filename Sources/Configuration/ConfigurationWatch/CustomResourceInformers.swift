@@ -20,8 +20,8 @@ package struct CustomResourceInformers: Sendable {
   package let l2Advertisements: Informer<L2Advertisement>
   private let entries: [Entry]
 
-  /// - Parameter required: The kinds that must be readable. Other kinds are treated as empty if they are missing or
-  ///   forbidden.
+  /// - Parameter required: The kinds that must be listed before the watches count as synced. For other kinds, a
+  ///   rejection also ends the wait.
   package init(
     client: APIClient, namespace: String, required: Set<ResourceKind> = [], time: TimeSource,
     logger: Logger
@@ -39,12 +39,18 @@ package struct CustomResourceInformers: Sendable {
         named.lazy.compactMap { $0 as? Informer<Kind.Object> }.first ?? informer(Kind.Object.self)
       let keyPath = kind.objects
       return Entry(
-        informer: informer, onChange: { handler in informer.onChange { _ in handler() } },
+        informer: informer,
+        onChange: { handler in
+          informer.onChange { _ in handler() }
+          informer.onReadabilityChange(handler)
+        },
         onSpecChange: informer.onSpecChange,
         populate: { sources in
-          let objects = informer.store.values
+          // Read the failures first. If the informer recovers in between, objects are then not missing without a cause.
+          sources.unreadable += informer.store.unreadableSources
+          let objects = informer.store.list().partial
           // Leave the sources unchanged for a kind that was never readable, so that it is treated as unknown.
-          if informer.unavailableError == nil || !objects.isEmpty {
+          if informer.store.availability == .listed || !objects.isEmpty {
             sources[keyPath: keyPath] = objects
           }
         })
@@ -56,7 +62,7 @@ package struct CustomResourceInformers: Sendable {
 
   package var informers: [any AnyInformer] { entries.map(\.informer) }
 
-  /// Watches the specs and labels of all objects.
+  /// Watches the specs, labels and readability of all objects.
   package var watch: Watch<Void> {
     Watch(waitingFor: informers) { enqueue in onSpecChange { enqueue(()) } }
   }
@@ -68,12 +74,13 @@ package struct CustomResourceInformers: Sendable {
     }
   }
 
-  /// Calls the handler when a spec or labels change. Status updates are ignored, because any Service can cause one.
+  /// Calls the handler when a spec, labels or readability change. Status updates are ignored, because any Service can
+  /// cause one.
   func onSpecChange(_ handler: @escaping @Sendable () -> Void) {
     for entry in entries { entry.onSpecChange(handler) }
   }
 
-  /// Adds the cached objects to the sources.
+  /// Adds the cached objects to the sources, and records in `unreadable` what may be missing or outdated.
   package func populate(_ sources: inout ConfigurationSources) {
     for entry in entries { entry.populate(&sources) }
   }
@@ -81,6 +88,7 @@ package struct CustomResourceInformers: Sendable {
 
 extension Informer {
   fileprivate func onSpecChange(_ handler: @escaping @Sendable () -> Void) {
+    onReadabilityChange(handler)
     onChange { change in
       guard
         change.isGenerationChange || change.old?.metadata.labels != change.new?.metadata.labels

@@ -33,10 +33,13 @@ extension ConfigMap {
   ///
   /// Those charts named the ConfigMap `RELEASE-metallb` or `metallb-config`, and passed the name to the controller and
   /// the speakers in a flag. Copies with other names are ignored unless they have the chart's label.
-  package var isFromLegacyChart: Bool {
+  package var isFromLegacyChart: Bool { hasLegacyChartMetadata && containsLegacyDocument }
+
+  /// Whether the name or the labels are those of a legacy Helm chart's ConfigMap.
+  package var hasLegacyChartMetadata: Bool {
     let name = metadata.name
     let isNamed = name == "metallb" || name.hasSuffix("-metallb") || name == "metallb-config"
-    return (isNamed || hasMetalLBLabel) && !isRendered && containsLegacyDocument
+    return (isNamed || hasMetalLBLabel) && !isRendered
   }
 }
 

@@ -46,7 +46,7 @@ extension LegacyAdvertisement {
   }
 
   /// Returns the aggregation length for an address family. Defaults to a host route (/32 or /128).
-  package func effectiveAggregationLength(for family: AddressFamily) -> Int32 {
+  package func effectiveAggregationLength(for family: AddressFamily) -> Int {
     switch family {
     case .ipv4: aggregationLength ?? 32
     case .ipv6: aggregationLengthV6 ?? 128

@@ -38,9 +38,9 @@ package struct LegacyPool: Sendable, Hashable {
 /// One entry of `bgp-advertisements`.
 package struct LegacyAdvertisement: Sendable, Hashable {
   /// The IPv4 aggregation length. Defaults to 32.
-  package var aggregationLength: Int32?
+  package var aggregationLength: Int?
   /// The IPv6 aggregation length. Defaults to 128.
-  package var aggregationLengthV6: Int32?
+  package var aggregationLengthV6: Int?
   /// Nil or 0 means that no LOCAL_PREF is set.
   package var localPref: UInt32?
   /// Community names or `16bit:16bit` literals.

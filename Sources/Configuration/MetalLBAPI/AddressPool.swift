@@ -35,9 +35,9 @@ package struct AddressPool: ConfigurationResource {
 
   package struct BGPAdvertisement: Codable, Sendable, Hashable {
     /// The IPv4 aggregation length. Defaults to 32.
-    package var aggregationLength: Int32?
+    package var aggregationLength: Int?
     /// The IPv6 aggregation length. Defaults to 128.
-    package var aggregationLengthV6: Int32?
+    package var aggregationLengthV6: Int?
     package var localPref: UInt32?
     /// Communities in the form `16bit:16bit`.
     package var communities: [String]?

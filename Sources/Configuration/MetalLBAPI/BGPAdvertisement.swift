@@ -12,13 +12,13 @@ package struct BGPAdvertisement: ConfigurationResource {
 
   package struct Spec: Codable, Sendable, Hashable {
     /// The IPv4 aggregation length. Defaults to 32.
-    package var aggregationLength: Int32?
+    package var aggregationLength: Int?
     /// The IPv6 aggregation length. Defaults to 128.
-    package var aggregationLengthV6: Int32?
+    package var aggregationLengthV6: Int?
     /// The LOCAL_PREF. If omitted or 0, none is set.
     package var localPref: UInt32?
     /// The number of times to prepend the local ASN to the AS path, from 1 to 10. Applies only to eBGP sessions.
-    package var asPathPrepend: Int32?
+    package var asPathPrepend: Int?
     /// Community literals, or names defined in a `Community` object.
     package var communities: [String]?
     package var ipAddressPools: [String]?
@@ -39,7 +39,7 @@ package struct BGPAdvertisement: ConfigurationResource {
     /// `externalTrafficPolicy: Local`.
     package var linkBandwidth: String?
     /// The maximum number of nodes that announce a Service, at least 1. If omitted, there is no limit.
-    package var maxNextHops: Int32?
+    package var maxNextHops: Int?
     /// Route target and site of origin communities (RFC 4360), such as `rt:64512:7` and `soo:192.0.2.1:7`.
     package var extendedCommunities: [String]?
 

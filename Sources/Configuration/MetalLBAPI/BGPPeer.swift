@@ -53,7 +53,7 @@ package struct BGPPeer: ConfigurationResource {
   /// Fields that upstream does not have. If they are omitted, the behavior matches upstream.
   package struct Extensions: Codable, Sendable, Hashable {
     /// The maximum number of hops to the peer, from 1 to 254. Packets from farther away are dropped (RFC 5082).
-    package var ttlSecurityHops: Int32?
+    package var ttlSecurityHops: Int?
     /// `Active` (the default) or `ActiveAndPassive`, which also lets the peer initiate the connection and requires the
     /// native backend.
     package var connectionMode: ConnectionMode?

@@ -13,6 +13,8 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case podsRejected = "PodsRejected"
   /// Installed CRDs lack fields that this version uses, so the API server drops them.
   case outdatedCRDs = "OutdatedCRDs"
+  /// The operator cannot list or decode objects that it needs, so it leaves what depends on them unchanged.
+  case unreadableInput = "UnreadableInput"
   /// The workloads cannot be rendered because the spec is invalid.
   case invalidSpec = "InvalidSpec"
   case incorrectName = "IncorrectMetalLBResourceName"
@@ -62,6 +64,8 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case ignoredField = "IgnoredField"
   /// A memory limit in the MetalLB resource is below the smallest one that was tested.
   case lowMemoryLimit = "LowMemoryLimit"
+  /// A field of the MetalLB resource has an enum value that only a later version supports.
+  case unknownValue = "UnknownValue"
 }
 
 /// A reason for the conditions of a configuration resource. The conditions can also have a `FieldError` reason.

@@ -7,8 +7,8 @@ package enum CustomResourceDefinitions {
     group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
     plural: "customresourcedefinitions", isNamespaced: false)
 
-  /// The plural name and YAML document of each CRD, sorted by plural name.
-  package static let yaml: [(plural: String, text: String)] = {
+  /// The plural name and YAML document of each CRD, sorted by plural name. The copies are not cached, to save memory.
+  package static var yaml: [(plural: String, text: String)] {
     var definitions: [(plural: String, text: String)] = []
     var file = embedded_crds()
     while let next = file, let name = next.pointee.name, let text = next.pointee.text {
@@ -16,7 +16,7 @@ package enum CustomResourceDefinitions {
       file = next + 1
     }
     return definitions
-  }()
+  }
 
   /// Returns the CRDs to package with an installation. The BGPPeer conversion webhook points to a Service in
   /// `namespace`.

@@ -122,7 +122,7 @@ package struct L2Advertisement: ConfigurationResource {
 
   package struct PreferredNodeSelector: Codable, Sendable, Hashable {
     /// The weight, from 1 to 100. The weights of all entries that match a node are summed.
-    package var weight: Int32
+    package var weight: Int
     package var preference: LabelSelector
   }
 

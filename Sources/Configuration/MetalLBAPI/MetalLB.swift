@@ -116,19 +116,22 @@ package struct MetalLB: KubernetesResource {
     /// `Disabled` (the default) or `Enabled`, which applies the `returnPath` of advertisements and peers.
     package var mode: FeatureState?
     /// The lowest of five consecutive bits of the packet mark and the conntrack mark.
-    package var firstMarkBit: Int32?
+    package var firstMarkBit: Int?
     /// The first of 15 consecutive routing tables.
-    package var firstTable: Int32?
+    package var firstTable: Int?
     /// The first of two consecutive priorities of routing rules.
-    package var firstRulePriority: Int32?
+    package var firstRulePriority: Int?
 
     package init(mode: FeatureState? = nil) { self.mode = mode }
   }
 
   /// The speakers' policy for nodes that have the label `node.kubernetes.io/exclude-from-external-load-balancers`.
-  package enum ExclusionLabelPolicy: String, Codable, Sendable, Hashable, CaseIterable {
-    case honor = "Honor"
-    case ignore = "Ignore"
+  package struct ExclusionLabelPolicy: OpenEnum {
+    package static let honor: Self = "Honor"
+    package static let ignore: Self = "Ignore"
+
+    package let rawValue: String
+    package init(rawValue: String) { self.rawValue = rawValue }
   }
 
   /// The Pod settings of one component.

@@ -172,6 +172,13 @@ extension Allocator {
   /// Returns the addresses that are set aside for the Service.
   package func replacement(for service: ServiceKey) -> [IPAddress] { replacements[service] ?? [] }
 
+  /// Returns whether the status of a Service that does not move to it may still list an address of the replacement.
+  package func isReplacementLingering(for service: ServiceKey) -> Bool {
+    replacement(for: service).contains {
+      !lingeringServices[$0].isSubset(of: replacingServices[$0])
+    }
+  }
+
   /// Returns the Services for which the address is set aside.
   package func services(movingTo address: IPAddress) -> Set<ServiceKey> {
     replacingServices[address]

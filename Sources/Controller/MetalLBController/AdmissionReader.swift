@@ -87,9 +87,16 @@ struct AdmissionReader: Sendable {
     @Sendable func read<R>(_ informer: Informer<R>) async throws -> [R]? {
       let canConflict = Self.conflictingKinds[kind, default: []].contains(R.resource)
       guard canConflict else { return await cached(informer) }
-      return try await client.listIfReadable(R.self, namespace: options.namespace)
+      do {
+        return try await listDecodable(R.self)
+      } catch let error as KubernetesError {
+        let isKnownToBeMissing = error.isNotFound && informer.store.availability == .notInstalled
+        if error.isForbidden || isKnownToBeMissing { return nil }
+        guard await client.provesAbsence(error, of: R.resource) else { throw error }
+        return nil
+      }
     }
-    async let pools = client.list(IPAddressPool.self, namespace: options.namespace).items
+    async let pools = listDecodable(IPAddressPool.self)
     async let configMaps = client.listConfigMaps(
       configuredName: options.configMapName, namespace: options.namespace)
     async let addressPools = read(self.addressPools)
@@ -127,6 +134,12 @@ struct AdmissionReader: Sendable {
     sources.retainedAddresses = RetainedAddresses.entries(
       of: try await configMaps?.first { $0.metadata.name == RetainedAddresses.configMapName })
     return sources
+  }
+
+  /// Lists the objects in MetalLB's namespace. An undecodable object is skipped, because it would otherwise block every
+  /// change, including its own repair. The controller resolves a conflict that goes unnoticed here.
+  func listDecodable<R: KubernetesResource>(_ type: R.Type) async throws -> [R] {
+    try await client.listSeparately(type, namespace: options.namespace).objects
   }
 
   /// The objects that determine how a change affects Services.

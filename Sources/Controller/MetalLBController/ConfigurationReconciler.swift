@@ -2,6 +2,7 @@ import ClusterConfiguration
 import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
+import KubernetesClient
 import LegacyConfiguration
 import Logging
 import MetalLBAPI
@@ -47,9 +48,11 @@ final class ConfigurationReconciler: SingletonReconciler {
   var watches: [Watch<Void>] {
     [
       informers.configuration.watch,
-      .syncs(of: informers.configuration.bgpInformers),
-      .syncs(of: informers.cluster.allInformers),
-      .syncs(of: [informers.addressPools]),
+      .readability(of: informers.configuration.bgpInformers),
+      .readability(of: informers.cluster.allInformers + [informers.addressPools]),
+      Watch { [informers] enqueue in
+        for informer in informers.otherInputs { informer.onReadabilityChange { enqueue(()) } }
+      },
       .changes(of: informers.addressPools, waitsForSync: false) {
         $0.old?.awaitsRendering != $0.new?.awaitsRendering
       },
@@ -87,6 +90,7 @@ final class ConfigurationReconciler: SingletonReconciler {
   /// Compares the cached pools with the API server and returns whether they match. If so, ``confirmations`` is
   /// published once the caches have been applied.
   func confirmPools() async throws -> Bool {
+    guard currentAssessment?.hasUnreadablePools != true else { return false }
     let start = time.wallClock
     guard try await informers.configuration.arePoolsUpToDate() else { return false }
     pendingConfirmation.withLock { $0 = start }
@@ -100,6 +104,7 @@ final class ConfigurationReconciler: SingletonReconciler {
     var update = tracker.update()
     // Warnings and the readiness of resources would describe objects as missing that have only not been read yet.
     if !isComplete { update.assessment.warnings = [] }
+    update.assessment.warnings += informers.unreadableInputWarnings
     // The controller records events for all problems, but its ConfigurationState lists only those that affect the
     // controller.
     let assessment = update.assessment.filteringProblems(for: .controller)
@@ -135,19 +140,21 @@ final class ConfigurationReconciler: SingletonReconciler {
     for problem in update.newProblems where !problem.error.concernsSecret {
       // Do not change this message, because the MetalLB documentation quotes it.
       logger.error("failed to parse the configuration", metadata: ["problem": "\(problem)"])
+      guard problem.object.isObject else { continue }
       recorder.record(
         .warning, reason: problem.error.reason.rawValue, "\(problem)", on: problem.object.reference)
     }
     for var warning in due {
       // Users look for events on their AddressPool, not on the ConfigMap that the operator renders from it.
       if let configMap = update.sources.legacy, configMap.isRendered,
-        let pool = informers.addressPools.store.values.first(where: {
+        let pool = informers.addressPools.store.list().partial.first(where: {
           ConfigurationObject(configMap, pool: $0.metadata.name) == warning.object
         })
       {
         warning.object = ConfigurationObject(pool)
       }
       logger.warning("possible configuration mistake", metadata: ["warning": "\(warning)"])
+      guard warning.object.isObject else { continue }
       recorder.record(
         .warning, reason: warning.reason.rawValue, "\(warning)", on: warning.object.reference)
     }

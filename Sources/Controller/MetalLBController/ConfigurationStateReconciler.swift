@@ -69,6 +69,7 @@ final class ConfigurationStateReconciler: Reconciler {
     [
       Watch(configurationStates) { _ in .assessment },
       Watch(configurationStates) { _ in .allocation },
+      Watch<Void>.readability(of: [configurationStates]).compactMap { _ in .assessment },
       writer.assessmentUpdates.watch.compactMap { _ in .assessment },
       configuration.assessments.watch.compactMap { [writer] assessment in
         writer.report(assessment)
@@ -120,7 +121,7 @@ final class ConfigurationStateReconciler: Reconciler {
     let quarantines = current.quarantines.sorted { $0.key < $1.key }.map(\.value)
     let contested = current.contestedServices.sorted { $0.key < $1.key }
       .prefix(Self.maximumContestedServices).map(\.value)
-    guard let object = configurationStates.store[name],
+    guard let object = configurationStates.store.lookup(name).ifPresent,
       quarantines != object.status?.extensions?.quarantined ?? []
         || contested != object.contestedServices
     else { return .done }
@@ -137,7 +138,7 @@ final class ConfigurationStateReconciler: Reconciler {
       _ = try await client.patch(
         ConfigurationState.self, name.name, namespace: name.namespace,
         .merge(["status": ["extensions": extensions]]), subresource: "status")
-    } catch let error as KubernetesError where error.isNotFound {
+    } catch let error as KubernetesError where error.isObjectNotFound {
       return .done
     }
     return .done

@@ -118,7 +118,7 @@ package struct ConfigurationWebhooks: Sendable {
     guard request.namespace == options.namespace else { return .allowed() }
     let peers: [BGPPeer]
     do {
-      peers = try await client.list(BGPPeer.self, namespace: options.namespace).items
+      peers = try await reader.listDecodable(BGPPeer.self)
     } catch {
       // During an uninstall, the webhook server's RBAC permissions or the BGPPeer CRD may already be gone.
       return .allowed(

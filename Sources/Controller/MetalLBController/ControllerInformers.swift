@@ -23,8 +23,10 @@ struct ControllerInformers: Sendable {
   /// The informer for the memberlist Secret (without its data), or `nil` if no Secret name is configured.
   let memberlistSecret: Informer<Secret>?
 
+  /// - Parameter hasUpstreamRules: Returns whether the controller runs with upstream's RBAC rules.
   init(
-    client: APIClient, options: ControllerOptions, time: TimeSource, logger: Logger
+    client: APIClient, options: ControllerOptions, time: TimeSource, logger: Logger,
+    hasUpstreamRules: @escaping @Sendable () -> Bool = { false }
   ) {
     /// Returns an optional informer for a single object in MetalLB's namespace.
     func informer<R>(named name: String, transform: (@Sendable (inout R) -> Void)? = nil)
@@ -40,6 +42,7 @@ struct ControllerInformers: Sendable {
     }
     var informerOptions = ConfigurationInformers.Options()
     informerOptions.watchesNamespaces = true
+    informerOptions.hasUpstreamControllerRules = hasUpstreamRules
     // A BGPPeer is not ready without its Secret. With frr-k8s, the Secret can be in another namespace.
     informerOptions.watchesSecrets =
       ConfigurationSources.Backend(nil, bgpType: options.bgpType) != .frrK8s
@@ -58,47 +61,60 @@ struct ControllerInformers: Sendable {
     memberlistSecret = secretName.isEmpty ? nil : informer(named: secretName) { $0.data = nil }
   }
 
-  var allInformers: [any AnyInformer] {
+  var allInformers: [any AnyInformer] { otherInputs + configuration.allInformers }
+
+  /// The informers for everything but the configuration.
+  var otherInputs: [any AnyInformer] {
     var all: [any AnyInformer] = [
       services, controllerState, retainedAddresses, layer2Statuses, addressPools,
     ]
     if let memberlistSecret { all.append(memberlistSecret) }
-    return all + cluster.allInformers + configuration.allInformers
+    return all + cluster.allInformers
+  }
+
+  /// A warning for each undecodable object outside the configuration, and for each rejected kind that affects the
+  /// addresses of Services.
+  var unreadableInputWarnings: [ConfigurationWarning] {
+    var essentialKinds = [services.kind]
+    if !configuration.isDeniedByUpstreamRules(retainedAddresses) {
+      essentialKinds.append(retainedAddresses.kind)
+    }
+    if !configuration.isDeniedByUpstreamRules(addressPools) {
+      essentialKinds.append(addressPools.kind)
+    }
+    return otherInputs.flatMap(\.readFailures).compactMap { UnreadableSource($0) }
+      .filter { $0.metadata != nil || essentialKinds.contains($0.kind) }
+      .map { ConfigurationWarning(object: $0.object, reason: .unreadableInput, "\($0.error)") }
   }
 
   /// Creates the tracker that assembles the configuration from the caches.
   func makeTracker(options: ControllerOptions, time: TimeSource) -> ConfigurationTracker {
     let backend = ConfigurationSources.Backend(nil, bgpType: options.bgpType)
-    return ConfigurationTracker(
-      time: time,
-      retainedAddresses: { RetainedAddresses.entries(of: retainedAddresses.store.values.first) },
-      sources: {
-        var sources = configuration.sources(nodes: nodeLabels, backend: backend)
-        sources.occupiedAddresses = occupiedAddresses
-        sources.areSpeakersDisabled = options.areSpeakersDisabled
-        let mayHaveAddressPools =
-          !addressPools.hasSynced || addressPools.store.values.contains(where: \.awaitsRendering)
-        sources.hasUnrenderedAddressPools = sources.legacy == nil && mayHaveAddressPools
-        return sources
-      })
+    return ConfigurationTracker(time: time) {
+      let nodeLabels = cluster.nodes.store.list().ifComplete?.map(\.metadata.labels)
+      var sources = configuration.sources(nodes: nodeLabels, backend: backend)
+      sources.occupiedAddresses = occupiedAddresses
+      sources.areSpeakersDisabled = options.areSpeakersDisabled
+      sources.hasUnrenderedAddressPools = sources.legacy == nil && mayHaveAddressPoolsToRender
+      return sources
+    }
   }
 
-  /// The addresses that the cluster itself uses. Resources that the controller has no permission to read are skipped.
+  private var mayHaveAddressPoolsToRender: Bool {
+    let pools = addressPools.store.list()
+    let mayBeIncomplete = pools.gap != nil && !configuration.isDeniedByUpstreamRules(addressPools)
+    return mayBeIncomplete || pools.partial.contains(where: \.awaitsRendering)
+  }
+
+  /// The addresses that the cluster itself is known to use. An address that is missing here costs no Service its own.
   private var occupiedAddresses: OccupiedAddresses {
-    let nodes = cluster.nodes.unavailableError == nil ? cluster.nodes.store.values : []
-    return OccupiedAddresses(
-      nodes, services: services.store.snapshot.values,
-      serviceCIDRs: cluster.serviceCIDRs.store.values,
-      apiServerSlices: cluster.apiServerSlices.store.values,
-      egressIPs: cluster.egressIPs.store.values,
-      infrastructures: cluster.infrastructures.store.values,
-      speakerStates: cluster.speakerStates.store.values)
-  }
-
-  /// The labels of each node, or `nil` if the Node cache has not synced or Nodes cannot be read.
-  private var nodeLabels: [[String: String]]? {
-    guard cluster.nodes.hasSynced, cluster.nodes.unavailableError == nil else { return nil }
-    return cluster.nodes.store.values.map(\.metadata.labels)
+    OccupiedAddresses(
+      cluster.nodes.store.list().partial, services: services.store.snapshot().partial.values,
+      serviceCIDRs: cluster.serviceCIDRs.store.list().partial,
+      apiServerSlices: cluster.apiServerSlices.store.list().partial,
+      egressIPs: cluster.egressIPs.store.list().partial,
+      infrastructures: cluster.infrastructures.store.list().partial,
+      speakerStates: cluster.speakerStates.store.list().partial)
   }
 }
 

@@ -12,8 +12,11 @@ extension MetalLBControllerService {
     let client = manager.guardingWrites(of: client)
     let recorder = EventRecorder(
       client: client, component: "metallb-controller", time: time, logger: logger)
+    // Our Role grants the Lease together with everything that upstream's rules lack. A controller that holds the Lease
+    // is therefore meant to read all of its inputs.
     let informers = ControllerInformers(
-      client: client, options: options, time: time, logger: logger)
+      client: client, options: options, time: time, logger: logger,
+      hasUpstreamRules: { elector.runsWithoutElection })
     manager.add(services: [recorder])
     manager.add(leaderServices: informers.allInformers)
 

@@ -63,30 +63,52 @@ final class ResourceStatusReconciler: SingletonReconciler {
 
   func reconcile() async throws -> ReconcileResult {
     guard let report = configuration.readinessReport,
-      let pools = configuration.currentAssessment?.configuration.pools
+      let assessment = configuration.currentAssessment
     else { return .done }
+    let pools = assessment.configuration.pools
     let counters = services.counters(ofPools: pools.map(\.name))
     metrics.record(counters)
     let usage = PoolUsage(pools, counters: counters)
     var sources = ConfigurationSources()
     resources.populate(&sources)
 
+    // A write that is based on the last decodable version of an object would always conflict.
+    let outdated = Set((sources.unreadable + addressPools.store.unreadableSources).map(\.object))
+
     var failure: (any Error)?
     /// Updates one object. A failure does not keep the remaining objects from being updated.
     func update<R: ConfigurationResource>(_ object: R, startingFrom status: R.Status?) async {
+      guard !outdated.contains(ConfigurationObject(object)) else { return }
+      await updateCurrent(object, startingFrom: status)
+    }
+    func updateCurrent<R: ConfigurationResource>(_ object: R, startingFrom status: R.Status?) async
+    {
       do {
         try await write(addingReadiness(to: status, of: object, from: report), to: object)
       } catch {
         failure = failure ?? error
       }
     }
-    func updateReadiness(of objects: [some ConfigurationResource]) async {
+    func updateUndecodable<R: ConfigurationResource>(_ type: R.Type) async {
+      for case .undecodable(let object) in resources.informers.flatMap(\.readFailures)
+      where object.kind == R.resource {
+        guard let object = try? object.encoded.decode(WithoutSpec<R>.self) else { continue }
+        await updateCurrent(object, startingFrom: object.status)
+      }
+    }
+    func updateReadiness<R: ConfigurationResource>(of objects: [R]) async {
       for object in objects { await update(object, startingFrom: object.status) }
+      await updateUndecodable(R.self)
     }
     for pool in sources.ipAddressPools where report.readiness(of: pool) != nil {
       await update(pool, startingFrom: usage.status(of: pool))
     }
-    for pool in addressPools.store.values {
+    await updateUndecodable(IPAddressPool.self)
+    // Without the ConfigMap, the AddressPools would appear to be empty.
+    let isConfigMapUnreadable = assessment.problems.contains {
+      $0.error.reason == .unreadable && $0.object.reference.kind == ConfigMap.resource.kind
+    }
+    for pool in addressPools.store.list().partial where !isConfigMapUnreadable {
       await update(pool, startingFrom: usage.status(of: pool))
     }
     await updateReadiness(of: sources.l2Advertisements)
@@ -134,11 +156,19 @@ final class ResourceStatusReconciler: SingletonReconciler {
     } catch let error as KubernetesError where isStrict && error.failure == .badRequest {
       schemaRetryTimes.withLock { $0[R.resource] = time.now + Self.schemaRetryInterval }
       trigger.schedule()
-    } catch let error as KubernetesError where error.isNotFound {
+    } catch let error as KubernetesError where error.isObjectNotFound {
       return  // The object has been deleted.
     } catch let error as KubernetesError where error.isConflict {
       // Retry once the store has the newer version.
       trigger.schedule()
     }
   }
+}
+
+/// The parts of a configuration resource that a status write needs. The API server keeps the stored spec.
+private struct WithoutSpec<Resource: ConfigurationResource>: ConfigurationResource {
+  static var resource: ResourceKind { Resource.resource }
+
+  var metadata: ObjectMeta
+  var status: Resource.Status?
 }

@@ -7,7 +7,7 @@ import Synchronization
 /// Keeps the `RetainedAddresses` ConfigMap in sync with the allocator, and expires retentions.
 ///
 /// An administrator releases retained addresses by removing their entry. The ConfigMap is created only when a pool that
-/// sets `retainFor` has assigned an address.
+/// sets `retainFor` has assigned an address. It is not written before it has been read.
 final class RetentionReconciler: SingletonReconciler {
   /// The debounce interval, which batches changes to many Services into one write.
   private static let debounce = Duration.milliseconds(200)
@@ -34,11 +34,16 @@ final class RetentionReconciler: SingletonReconciler {
   var watches: [Watch<Void>] { [.changes(of: configMaps), services.allocationChanges.watch] }
 
   func reconcile() async throws -> ReconcileResult {
-    let cached = configMaps.store[name]?.data ?? [:]
-    let known = lastKnownData.withLock { $0 } ?? cached
     guard var state = services.updateRetentions(releasing: []) else { return .done }
+    // Writing would erase the stored entries if the allocator does not have them.
+    guard let entries = state.entries else {
+      return state.nextExpiry.map { .requeue(after: $0) } ?? .done
+    }
+    // The cache only decides whether to read the ConfigMap from the API server.
+    let cached = configMaps.store.lookup(name).ifPresent?.data ?? [:]
+    let known = lastKnownData.withLock { $0 } ?? cached
     var current = known
-    if Self.configMapData(for: state.entries) != known || cached != known {
+    if Self.configMapData(for: entries) != known || cached != known {
       // Read from the API server. The cache may not include the last write yet, and the missing entries would look as
       // if an administrator had removed them.
       let object = try await client.find(ConfigMap.self, name.name, namespace: name.namespace)
@@ -50,7 +55,7 @@ final class RetentionReconciler: SingletonReconciler {
       // administrator had removed them.
       lastKnownData.withLock { [current] in $0 = current }
       current = try await write(
-        Self.configMapData(for: state.entries), over: current, exists: object != nil)
+        Self.configMapData(for: state.entries ?? entries), over: current, exists: object != nil)
     }
     lastKnownData.withLock { [current] in $0 = current }
     return state.nextExpiry.map { .requeue(after: $0) } ?? .done

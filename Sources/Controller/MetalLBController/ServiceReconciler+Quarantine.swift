@@ -1,6 +1,7 @@
 import ControllerRuntime
 import IPAllocation
 import KubernetesAPI
+import KubernetesClient
 import Logging
 import MetalLBAPI
 import NetworkAddresses
@@ -31,7 +32,8 @@ extension ServiceReconciler {
     for conflict in conflicts {
       guard let address = IPAddress(conflict.address) else { continue }
       let holders = state.withLock { state -> [ServiceKey] in
-        guard let stored = services[service],
+        guard let stored = services.lookup(service).ifPresent,
+          !state.unreadableServices.contains(service),
           state.convergence.allocator.services(on: address).contains(key),
           !state.bgpPoolNames.contains(state.convergence.allocator.pool(of: address) ?? ""),
           state.convergence.hasAlternativeAddress(

@@ -67,7 +67,7 @@ final class ServiceReconciler: Reconciler {
   let time: TimeSource
   let logger: Logger
   let state: Mutex<State>
-  private let informers: ControllerInformers
+  let informers: ControllerInformers
   private let configurationReconciler: ConfigurationReconciler
   private let metrics: ControllerMetrics
 
@@ -83,6 +83,14 @@ final class ServiceReconciler: Reconciler {
     /// The pools with BGP advertisements. Their addresses are advertised to routers immediately, without probing for
     /// conflicts.
     var bgpPoolNames: Set<String> = []
+    /// The Services that are left alone until the informer's readability changes.
+    var unreadableServices: Set<NamespacedName> = []
+    var retentionRecord = RetentionRecordState.unread
+
+    /// Returns whether the new addresses of a Service must not be written, because they may be retained for another one.
+    func awaitsRetentions(_ key: ServiceKey) -> Bool {
+      retentionRecord == .awaited && convergence.mayTakeRetainedAddresses(key)
+    }
 
     /// Returns the cached Service, or the result of the controller's last write if that is newer.
     func latestVersion(of stored: Service) -> Service {
@@ -129,6 +137,9 @@ final class ServiceReconciler: Reconciler {
         for service in waiting ?? [] { self?.queue.add(.service(service.namespacedName)) }
       },
       .handling(informers.services) { [weak self] in self?.handleChange($0) },
+      Watch { [weak self, informers] _ in
+        informers.services.onReadabilityChange { [weak self] in self?.handleServiceReadability() }
+      },
       .handling(informers.layer2Statuses, waitsForSync: false) { [weak self] in
         self?.handleLayer2Status($0.new)
       },
@@ -142,8 +153,10 @@ final class ServiceReconciler: Reconciler {
       state.bgpPoolNames = Set(pools.filter { !$0.bgpAdvertisements.isEmpty }.map(\.name))
       state.convergence.now = time.wallClock
       let lostClaims = state.convergence.configure(assessment)
+      withholdAddressesOfUndecodableServices(in: &state)
+      restoreRetentions(in: &state)
       // Read the store under the lock, because `handleChange` queues no Services before the first configuration.
-      let unsettled: [Service] = services.snapshot.values.filter {
+      let unsettled: [Service] = services.snapshot().partial.values.filter {
         !state.convergence.isSettled(ServiceKey($0.namespacedName))
       }
       state.convergence.adopt(unsettled.map { state.latestVersion(of: $0) })
@@ -183,19 +196,32 @@ final class ServiceReconciler: Reconciler {
 
   /// Releases the addresses retained for the given Services, and any retained addresses that have expired.
   /// - Returns: The entries to store and the time until the next expiry, or `nil` before the first configuration.
+  ///   The entries are `nil` until the stored ones have been read.
   func updateRetentions(
     releasing released: [NamespacedName]
-  ) -> (entries: [RetainedAddresses], nextExpiry: Duration?)? {
+  ) -> (entries: [RetainedAddresses]?, nextExpiry: Duration?)? {
     var hasChanged = false
     defer { if hasChanged { queue.add(.pendingServices) } }
     return state.withLock { state in
       guard state.convergence.isConfigured else { return nil }
       let before = state.convergence.allocator.availabilityGeneration
       state.convergence.now = time.wallClock
+      restoreRetentions(in: &state)
+      let unreadable = state.unreadableServices
+      for service in unreadable { state.convergence.renewRetention(of: service) }
       for service in released { state.convergence.endRetention(of: service) }
       let nextExpiry = state.convergence.expireRetentions()
       hasChanged = state.convergence.allocator.availabilityGeneration != before
-      return (state.convergence.retainedAddresses, nextExpiry)
+      guard state.retentionRecord == .restored else { return (nil, nextExpiry) }
+      var entries = state.convergence.retainedAddresses
+      // A Service has no claim while it or its pool is unreadable, but it has not been deleted.
+      for (index, entry) in entries.enumerated() where entry.retainedSince != nil {
+        let isKept =
+          state.convergence.mayBeMissingPools
+          && services.lookup(entry.service).ifPresent?.ingressIPs.isEmpty == false
+        if isKept || unreadable.contains(entry.service) { entries[index].retainedSince = nil }
+      }
+      return (entries, nextExpiry)
     }
   }
 
@@ -226,7 +252,7 @@ final class ServiceReconciler: Reconciler {
         return (state.contentionTracker, state.isContentionCheckScheduled)
       }
       stateReconciler.keepContestedServices {
-        services[$0].map { contention.isContested($0, now: now) } ?? false
+        services.lookup($0).ifPresent.map { contention.isContested($0, now: now) } ?? false
       }
       return hasRecords ? .requeue(after: Self.contentionCheckInterval) : .done
     case .configurationCheck:
@@ -260,7 +286,10 @@ final class ServiceReconciler: Reconciler {
   private func reconcile(_ name: NamespacedName) async throws -> ReconcileResult {
     var isWaiting = false
     defer { metrics.record(name, isWaiting: isWaiting) }
-    guard let (service, decision) = state.withLock({ decide(name, in: &$0) }) else { return .done }
+    guard let (service, decision) = state.withLock({ decide(name, in: &$0) }) else {
+      isWaiting = state.withLock { $0.awaitsRetentions(ServiceKey(name)) }
+      return .done
+    }
     let needsAddress = decision.outcome != .ignored && decision.outcome != .released
     isWaiting = needsAddress && service.ingressIPs.isEmpty
     if decision.needsConfigurationCheck {
@@ -288,18 +317,34 @@ final class ServiceReconciler: Reconciler {
   }
 
   /// Decides which addresses a Service gets. Returns the latest version of the Service along with the decision, or
-  /// `nil` if the Service was deleted.
+  /// `nil` if the Service was deleted or has to wait for something that cannot be read.
   private func decide(_ name: NamespacedName, in state: inout State) -> (Service, ServiceDecision)?
   {
     let key = ServiceKey(name)
     state.convergence.now = time.wallClock
-    guard let stored = services[name] else {
+    let presence = services.lookup(name)
+    if state.awaitsRetentions(key), presence.ifPresent?.spec?.type != .loadBalancer {
+      state.convergence.withdrawClaim(of: key)
+    }
+    let stored: Service
+    switch presence {
+    case .present(let service):
+      guard !state.unreadableServices.contains(name) else { return nil }
+      stored = service
+    case .absent:
       state.convergence.forget(key)
       state.pendingWrites.recordFailedWrite(of: name)
+      return nil
+    case .unknown:
+      state.unreadableServices.insert(name)
       return nil
     }
     let service = state.latestVersion(of: stored)
     let decision = state.convergence.converge(service)
+    if state.awaitsRetentions(key) {
+      reportWaitForRetentions(on: service)
+      return nil
+    }
     if decision.update != nil, case .assigned(let assignment) = decision.outcome {
       let old = Set(service.ingressIPs)
       let new = assignment.addresses.filter { address in
@@ -336,7 +381,8 @@ final class ServiceReconciler: Reconciler {
       return true
     } catch {
       hasMissedChanges = state.withLock { $0.pendingWrites.recordFailedWrite(of: name) }
-      guard let rejection = error as? KubernetesError, rejection.isConflict || rejection.isNotFound
+      guard let rejection = error as? KubernetesError,
+        rejection.isConflict || rejection.isObjectNotFound
       else {
         reportWriteFailure(error, on: update)
         throw error

@@ -60,7 +60,8 @@ extension ServiceConvergence {
     case .kept, .failed:
       guard displacedRequests[key] != nil else { return endDisplacement(of: key) }
       guard case .failed = outcome, !context.keepsStatus else { return }
-      // Either another Service has yet to give up the replacement, or the replacement is no longer valid.
+      // Unless another Service has yet to give up the replacement, the replacement is no longer valid.
+      guard !allocator.isReplacementLingering(for: key) else { return }
       if !allocator.replacement(for: key).isEmpty { chooseReplacements(for: [key]) }
       if allocator.replacement(for: key).isEmpty { endDisplacement(of: key) }
     }

@@ -82,7 +82,7 @@ extension ServiceConvergence {
     }
   }
 
-  private func retainableAddresses(of key: ServiceKey) -> [IPAddress]? {
+  func retainableAddresses(of key: ServiceKey) -> [IPAddress]? {
     guard let addresses = allocator.assignment(of: key)?.addresses,
       allocator.retentionPeriod(of: addresses) != nil
     else { return nil }

@@ -27,7 +27,7 @@ package struct ServiceConvergence: Sendable {
   /// Whether a configuration has been applied. No decisions are made until then.
   package private(set) var isConfigured = false
   /// Whether pools may be missing because of configuration errors. If so, Services keep addresses that no pool covers.
-  private(set) var mayBeMissingPools = false
+  package private(set) var mayBeMissingPools = false
   var records: CompactDictionary<ServiceKey, Record> = [:]
   /// The requests of Services that are waiting for an address or for additional addresses.
   var pendingRequests: [ServiceKey: ServiceRequest] = [:]

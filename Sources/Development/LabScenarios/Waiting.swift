@@ -35,15 +35,16 @@ extension APIClient {
     let (states, yield) = AsyncStream.makeStream(
       of: (R?, ContinuousClock.Instant).self, bufferingPolicy: .unbounded)
     informer.onChange { yield.yield(($0.new, .now)) }
+    @Sendable func isAbsent() -> Bool { informer.store.keys().ifComplete == [] }
     let timeout: BackgroundTask = {
       try await Task.sleep(for: .stepTimeout)
       throw ScenarioError.timedOut(
         what: "\(R.resource.kind) \(name) to \(what)", after: .stepTimeout,
-        last: informer.store.count == 0 ? "the object does not exist" : "")
+        last: isAbsent() ? "the object does not exist" : "")
     }
     return try await withBackgroundTasks([{ try await informer.run() }, timeout]) {
       try await informer.waitForSync()
-      if informer.store.count == 0 { yield.yield((nil, .now)) }
+      if isAbsent() { yield.yield((nil, .now)) }
       for await (object, observedAt) in states where predicate(object) {
         return (object, observedAt)
       }

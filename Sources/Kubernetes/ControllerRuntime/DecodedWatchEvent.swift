@@ -1,12 +1,13 @@
 internal import CompactCollections
 internal import KubernetesAPI
+internal import KubernetesClient
 
 /// A decoded watch event, which is the input of `WatchStateMachine`.
 enum DecodedWatchEvent<R: KubernetesResource>: Sendable, Equatable {
   case upsert(R, version: String)
   case remove(NamespacedName, version: String)
   /// An object that cannot be decoded as its Swift type. The store keeps its last readable version.
-  case unreadable(NamespacedName, version: String)
+  case undecodable(UndecodableObject, version: String)
   case bookmark(version: String, isEndOfInitialEvents: Bool)
   case error(APIStatus)
 }
@@ -16,5 +17,5 @@ struct WatchSnapshot<R: KubernetesResource>: Sendable, Equatable {
   var version = ""
   var objects: CompactDictionary<NamespacedName, R> = [:]
   /// The objects that exist but cannot be decoded.
-  var unreadableKeys: Set<NamespacedName> = []
+  var undecodable: [NamespacedName: UndecodableObject] = [:]
 }

@@ -36,10 +36,8 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
 
   private struct State {
     var handlers: [Handler] = []
-    var syncHandlers: [@Sendable () -> Void] = []
+    var readabilityHandlers: [@Sendable () -> Void] = []
     var ownWrites: OwnWriteCallbacks?
-    /// The error that currently prevents the informer from listing or watching the resource.
-    var unavailableError: KubernetesError?
     var filter: InformerFilter?
     /// The length of the shortest filter that the API server or a proxy rejected. Filters of this length or longer
     /// are ignored.
@@ -58,9 +56,8 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   ///   - kind: The resource to watch. Defaults to the resource of `R`.
   ///   - namespace: The namespace to watch, or `nil` for all namespaces.
   ///   - indexes: Secondary indexes for the store.
-  ///   - isOptional: Whether to tolerate a kind that is not found (404) or forbidden (403). If `true`, the store is
-  ///     treated as synced and empty while the informer retries with backoff. If `false`, the store stays unsynced.
-  ///     The error is logged once: at info level if an optional kind is not found, and as a warning otherwise.
+  ///   - isOptional: Whether a 403 or 404 response ends the wait for the first list. Either way, the informer retries
+  ///     with backoff, and the store reports what is unknown.
   ///   - startsAfter: A latch that delays the initial list. Until it opens, ``waitForSync()`` returns immediately.
   ///   - transform: Removes unused fields before an object is stored.
   package init(
@@ -82,13 +79,15 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     var logger = logger
     logger[metadataKey: "kind"] = "\(kind)"
     self.logger = logger
-    store = Store(indexes: indexes)
+    store = Store(kind: kind, indexes: indexes)
   }
 
   /// Adds a handler. Call this before ``run()``; a handler that is added later first receives all existing objects.
   package func onChange(_ handler: @escaping Handler) {
     onFutureChange(handler)
-    for (key, object) in store.snapshot { handler(Change(key: key, old: nil, new: object)) }
+    for (key, object) in store.snapshot().partial {
+      handler(Change(key: key, old: nil, new: object))
+    }
   }
 
   /// Adds a handler that does not receive the existing objects. Read the store after this call, so that no change is missed.
@@ -96,9 +95,10 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     state.withLock { $0.handlers.append(handler) }
   }
 
-  /// Adds a handler that is called once, when ``hasSynced`` becomes true. Call this before ``run()``.
-  package func onSync(_ handler: @escaping @Sendable () -> Void) {
-    state.withLock { $0.syncHandlers.append(handler) }
+  /// Adds a handler for changes in what the store can read: its availability, including the first list, and its
+  /// undecodable objects. Such a change can make an unknown object absent without any ``Change``.
+  package func onReadabilityChange(_ handler: @escaping @Sendable () -> Void) {
+    state.withLock { $0.readabilityHandlers.append(handler) }
   }
 
   /// Skips decoding watch events for versions that this process wrote or has since overwritten. Call this before
@@ -135,26 +135,31 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     changed?.open()
   }
 
-  /// Whether the initial list has been loaded into the store.
+  /// Whether the wait for the first list is over. The list of an optional kind can still be incomplete.
   package var hasSynced: Bool { syncLatch.isOpen }
 
-  /// The 403 or 404 error that prevents the informer from listing or watching the resource, if any.
-  package var unavailableError: KubernetesError? { state.withLock { $0.unavailableError } }
+  /// The problems to report to the user. See ``Store/readFailures``.
+  package var readFailures: [ReadFailure] { store.readFailures }
 
   /// Waits until the store has synced. Throws `CancellationError` if the task is canceled.
   package func waitForSync() async throws {
     if startLatch?.isOpen ?? true { try await syncLatch.wait() }
   }
 
-  /// Returns the cached objects, or reads them from the API server while the store has not synced or the watch is
-  /// forbidden. Returns `nil` if the kind is not served, or if that request fails or exceeds `timeout`.
+  /// Returns the decodable objects from the store, or from the API server while the store has not synced or the watch
+  /// is forbidden. Returns `nil` if the kind is not served, or if that request fails or exceeds `timeout`.
   package func objects(readingWithin timeout: Duration) async -> [R]? {
-    if hasSynced, unavailableError == nil { return store.values }
-    if unavailableError?.isNotFound == true { return nil }
+    switch store.availability {
+    case .listed: return store.list().partial
+    case .notInstalled: return nil
+    case .rejected(let error) where error.isNotFound: return nil
+    case .rejected, .notListed: break
+    }
     let options = ListOptions(
       labelSelector: selection.labelSelector, fieldSelector: selection.fieldSelector)
     return try? await time.withTimeout(timeout) { [client, selection] in
-      try await client.list(R.self, namespace: selection.namespace, options: options).items
+      try await client.listSeparately(R.self, namespace: selection.namespace, options: options)
+        .objects
     }
   }
 
@@ -177,7 +182,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
       parts[object.namespacedName] = relevantPart(object)
     }
     var cached: [NamespacedName: Part] = [:]
-    for (key, object) in store.snapshot { cached[key] = relevantPart(object) }
+    for (key, object) in store.snapshot().partial { cached[key] = relevantPart(object) }
     for key in unreadableKeys { cached[key] = nil }
     return parts == cached
   }
@@ -232,25 +237,28 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     switch notification {
     case .changed(let change):
       for handler in state.withLock({ $0.handlers }) { handler(change) }
-    case .available:
-      let previous = state.withLock { exchange(&$0.unavailableError, with: nil) }
-      if previous != nil { logger.info("the resource type is now available") }
-      markSynced()
-    case .unavailable(let error):
-      let previous = state.withLock { exchange(&$0.unavailableError, with: error) }
-      if previous?.failure != error.failure {
-        // A missing optional kind is expected.
-        logger.log(
-          level: isOptional && error.isNotFound ? .info : .warning,
-          "cannot read the resource type; retrying periodically", metadata: ["error": "\(error)"])
-      }
-      if isOptional { markSynced() }
+    case .readabilityChanged(let previous):
+      let availability = store.availability
+      logChange(from: previous, to: availability)
+      if isOptional || availability == .listed { syncLatch.open() }
+      for handler in state.withLock({ $0.readabilityHandlers }) { handler() }
     }
   }
 
-  private func markSynced() {
-    syncLatch.open()
-    for handler in state.withLock({ exchange(&$0.syncHandlers, with: []) }) { handler() }
+  private func logChange(from previous: Availability, to availability: Availability) {
+    switch availability {
+    case previous, .notListed: break
+    case .listed:
+      if previous != .notListed { logger.info("the resource type is now available") }
+    case .notInstalled:
+      logger.log(
+        level: isOptional ? .info : .warning,
+        "the resource type is not installed; retrying periodically")
+    case .rejected(let error):
+      guard previous.rejection?.failure != error.failure else { break }
+      logger.warning(
+        "cannot read the resource type; retrying periodically", metadata: ["error": "\(error)"])
+    }
   }
 }
 
@@ -258,10 +266,12 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
 package protocol AnyInformer: ServiceLifecycle.Service {
   /// The watched resource.
   var kind: ResourceKind { get }
-  /// Whether the initial list has been loaded into the store.
+  /// Whether the wait for the first list is over.
   var hasSynced: Bool { get }
-  /// Adds a handler that is called once, when ``hasSynced`` becomes true.
-  func onSync(_ handler: @escaping @Sendable () -> Void)
+  /// The rejection of the kind, and the objects that cannot be decoded.
+  var readFailures: [ReadFailure] { get }
+  /// Adds a handler for changes in what the store can read, including the first list.
+  func onReadabilityChange(_ handler: @escaping @Sendable () -> Void)
   /// Waits until the store has synced. Throws `CancellationError` if the task is canceled.
   func waitForSync() async throws
 }

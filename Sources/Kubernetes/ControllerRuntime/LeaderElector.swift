@@ -104,6 +104,9 @@ package final class LeaderElector: ServiceLifecycle.Service {
     state.withLock { $0.runsWithoutElection || $0.election.isLeader(at: instant) }
   }
 
+  /// Whether this process leads without a Lease, because RBAC does not permit using one.
+  package var runsWithoutElection: Bool { state.withLock(\.runsWithoutElection) }
+
   /// Whether this process is currently the leader.
   package var isLeader: Bool { isLeader(at: time.now) }
 

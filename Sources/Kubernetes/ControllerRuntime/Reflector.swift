@@ -41,10 +41,8 @@ actor Reflector<R: KubernetesResource> {
   /// A notification to the informer.
   enum Notification: Sendable {
     case changed(Change<R>)
-    /// The store holds a complete list, and the server allows access to the resource.
-    case available
-    /// The server does not serve the resource or denies access to it.
-    case unavailable(KubernetesError)
+    /// The availability of the kind or the set of undecodable objects has changed.
+    case readabilityChanged(previous: Availability)
   }
 
   /// The pause between batches of watch events while this process has a backlog of writes.
@@ -53,8 +51,8 @@ actor Reflector<R: KubernetesResource> {
   private static var safeSelectorLength: Int { 256 }
   /// The number of consecutive connection resets needed to treat a long filter as rejected.
   private static var maximumConnectionResets: Int { 3 }
-  /// The timeout of a version check. It is short because the check may be sent on a dead connection.
-  private static var versionCheckTimeout: Duration { .seconds(5) }
+  /// The timeout for checking a version or a missing kind. It is short because the connection may be dead.
+  private static var checkTimeout: Duration { .seconds(5) }
 
   private let client: APIClient
   private let selection: Selection
@@ -76,6 +74,8 @@ actor Reflector<R: KubernetesResource> {
   /// The number of connection resets since the last watch was opened. A reset counts only if the server is
   /// otherwise reachable.
   private var connectionResetCount = 0
+  /// The 403 or 404 error that caused the next wait.
+  private var rejection: KubernetesError?
   /// The time at which the current watch was requested or last delivered an event.
   private var lastActivity: ContinuousClock.Instant
   private var generator = SystemRandomNumberGenerator()
@@ -127,9 +127,10 @@ actor Reflector<R: KubernetesResource> {
       case .checkVersion:
         operation = perform(step(try await checkVersion()))
       case .wait(let delay):
+        if let rejection = rejection.take() { try await record(rejection) }
         try await time.sleep(for: delay)
         operation = perform(step(.waitFinished))
-      case .renewCredentials, .replace, .upsert, .remove, .report, nil:
+      case .renewCredentials, .replace, .upsert, .markUndecodable, .remove, .report, nil:
         assertionFailure("the step has no next operation")
         return
       }
@@ -150,20 +151,49 @@ actor Reflector<R: KubernetesResource> {
       switch action {
       case .replace(let snapshot):
         ownWrites?.willRelist()
-        for change in store.replace(snapshot) { notify(.changed(change)) }
+        updateStore { $0.replace(snapshot) }
         logger.debug("listed", metadata: ["objects": "\(snapshot.objects.count)"])
         (hasListed, acceptsGzip) = (true, policy.isCompressed)
-        notify(.available)
-      case .upsert(let object):
-        if let change = store.upsert(object) { notify(.changed(change)) }
-      case .remove(let key):
-        if let change = store.remove(key) { notify(.changed(change)) }
-      case .report(let error, let retry): logFailure(error, retry: retry)
+      case .upsert(let object): updateStore { $0.upsert(object).map { [$0] } ?? [] }
+      case .remove(let key): updateStore { $0.remove(key).map { [$0] } ?? [] }
+      case .markUndecodable(let object):
+        updateStore { contents in
+          contents.markUndecodable(object)
+          return []
+        }
+      case .report(let error, let retry):
+        if error.isNotFound || error.isForbidden { rejection = error }
+        logFailure(error, retry: retry)
       case .renewCredentials: client.renewCredentials()
       case .list, .watch, .checkVersion, .wait: operation = action
       }
     }
     return operation
+  }
+
+  private func updateStore(_ body: (inout StoreContents<R>) -> [Change<R>]) {
+    let previous = store.availability
+    let (changes, affectsReadability) = store.update(body)
+    for change in changes { notify(.changed(change)) }
+    if affectsReadability { notify(.readabilityChanged(previous: previous)) }
+  }
+
+  private func setAvailability(_ availability: Availability) {
+    updateStore { contents in
+      contents.availability = availability
+      return []
+    }
+  }
+
+  /// Records a 403 or 404 response. The API server checks permissions first, so either can mean that a CRD is missing.
+  private func record(_ rejection: KubernetesError) async throws {
+    if rejection.isNotFound, store.availability == .notInstalled { return }
+    if rejection.isForbidden, selection.kind.group.isEmpty {
+      return setAvailability(.rejected(rejection))
+    }
+    let isMissing = await client.withTimeout(Self.checkTimeout).isConfirmedMissing(selection.kind)
+    try Task.checkCancellation()
+    setAvailability(isMissing ? .notInstalled : .rejected(rejection))
   }
 
   private func list() async throws -> WatchStateMachine<R>.Event {
@@ -179,7 +209,7 @@ actor Reflector<R: KubernetesResource> {
       for item in list.items {
         switch item {
         case .upsert(let object, _): snapshot.objects[object.namespacedName] = object
-        case .unreadable(let key, _): snapshot.unreadableKeys.insert(key)
+        case .undecodable(let object, _): snapshot.undecodable[object.key] = object
         case .remove, .bookmark, .error: break
         }
       }
@@ -198,7 +228,7 @@ actor Reflector<R: KubernetesResource> {
     let name = selection.fieldSelector.flatMap { $0.hasPrefix("metadata.name=") ? $0 : nil }
     do {
       return .versionChecked(
-        serverVersion: try await client.withTimeout(Self.versionCheckTimeout)
+        serverVersion: try await client.withTimeout(Self.checkTimeout)
           .currentResourceVersion(
             of: selection.kind, namespace: selection.namespace, fieldSelector: name))
     } catch let error as KubernetesError {
@@ -265,7 +295,7 @@ actor Reflector<R: KubernetesResource> {
       connectionResetCount = 0
       perform(step(.watchOpened))
       // A watch that was temporarily forbidden resumes without a new list.
-      if !stateMachine.isStreamingList { notify(.available) }
+      if !stateMachine.isStreamingList { setAvailability(.listed) }
       // Decode on the global executor so that large lists of different kinds are decoded in parallel. If this process
       // also writes the objects, decode them on the event loop instead. Their updated versions are allocated on that
       // thread, and malloc reuses freed memory only within the same thread's arena.
@@ -342,17 +372,15 @@ actor Reflector<R: KubernetesResource> {
       transform?(&object)
       return .upsert(object, version: object.metadata.resourceVersion ?? "")
     } catch {
-      let (key, version) = value.identity
-      let reason = error.plainText
+      let object = UndecodableObject(value, kind: selection.kind, error: error)
       logger.warning(
         "cannot decode an object; keeping its last valid version, if any",
-        metadata: ["object": "\(key)", "reason": "\(reason)"])
-      return .unreadable(key, version: version)
+        metadata: ["object": "\(object.key)", "reason": "\(object.reason)"])
+      return .undecodable(object, version: value.identity.version)
     }
   }
 
   private func logFailure(_ error: KubernetesError, retry: Duration?) {
-    if error.isNotFound || error.isForbidden { notify(.unavailable(error)) }
     var metadata: Logger.Metadata = ["error": "\(error.plainText)"]
     metadata["retryIn"] = retry.map { "\($0)" }
     // Errors that are retried immediately are routine for a watch, so they are logged at debug level.

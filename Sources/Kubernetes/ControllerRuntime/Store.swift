@@ -1,5 +1,6 @@
 package import CompactCollections
 package import KubernetesAPI
+package import KubernetesClient
 internal import Synchronization
 
 /// A secondary index that looks up objects by the values that `keys` extracts from them.
@@ -13,39 +14,88 @@ package struct StoreIndex<R: KubernetesResource>: Sendable {
   }
 }
 
+/// Whether an informer can read its kind.
+package enum Availability: Sendable, Hashable {
+  /// The first list has not arrived.
+  case notListed
+  /// The store has a complete list. It stays in this state while the API server is unreachable.
+  case listed
+  /// The cluster is confirmed not to have the kind. The informer can take 30 s to notice a new CRD.
+  case notInstalled
+  /// The API server responds with 403, or with 404 for a kind that is not confirmed to be missing. The store keeps the
+  /// objects that it had.
+  case rejected(KubernetesError)
+
+  /// The error of the case ``rejected(_:)``.
+  package var rejection: KubernetesError? {
+    if case .rejected(let error) = self { error } else { nil }
+  }
+}
+
 /// An informer's cache of the objects of one kind. Reads are synchronous and see a consistent state. Only the
 /// informer writes to the store.
+///
+/// Every read reports whether an object that it does not return is proven to be absent. If an object becomes
+/// undecodable, its last valid version stays present.
 package final class Store<R: KubernetesResource>: Sendable {
   private let contents: Mutex<StoreContents<R>>
 
-  package init(indexes: [StoreIndex<R>] = []) {
-    contents = Mutex(StoreContents(indexes: indexes))
+  init(kind: ResourceKind = R.resource, indexes: [StoreIndex<R>] = []) {
+    contents = Mutex(StoreContents(kind: kind, indexes: indexes))
   }
 
-  package subscript(key: NamespacedName) -> R? { contents.withLock { $0.objects[key] } }
+  package func lookup(_ key: NamespacedName) -> Presence<R> { contents.withLock { $0.lookup(key) } }
 
-  /// A snapshot of all objects. Taking it is cheap, but retaining it forces the next write to copy the dictionary.
-  package var snapshot: CompactDictionary<NamespacedName, R> { contents.withLock { $0.objects } }
+  /// Returns all objects by key. That is cheap, but retaining them forces the next write to copy the dictionary.
+  package func snapshot() -> Listing<CompactDictionary<NamespacedName, R>> {
+    contents.withLock { Listing($0.objects, gap: $0.gap) }
+  }
 
-  /// All objects, in no particular order.
-  package var values: [R] { Array(snapshot.values) }
-  package var keys: [NamespacedName] { snapshot.keys }
-  package var count: Int { contents.withLock { $0.objects.count } }
+  /// Returns all objects, in no particular order.
+  package func list() -> Listing<[R]> { snapshot().map { Array($0.values) } }
 
-  /// Returns the objects stored under `key` in the named index. Returns an empty array if the index does not exist.
-  package func values(index: String, key: String) -> [R] {
+  /// Returns all objects, with a substitute for each object whose current version cannot be decoded.
+  package func list(substituting substitute: (UndecodableObject) -> R) -> Listing<[R]> {
+    let contents = contents.withLock { $0 }
+    let decoded = contents.objects.values.filter { contents.undecodable[$0.namespacedName] == nil }
+    return Listing(decoded + contents.undecodable.values.map(substitute), gap: contents.kindFailure)
+  }
+
+  /// Returns the keys of all objects, in no particular order.
+  package func keys() -> Listing<[NamespacedName]> { snapshot().map(\.keys) }
+
+  /// Returns the objects stored under `key` in the named index. An unknown index has no objects.
+  package func list(index: String, key: String) -> Listing<[R]> {
     contents.withLock { contents in
-      (contents.keys(index: index, key: key)).compactMap { contents.objects[$0] }
+      let objects = contents.keys(index: index, key: key).compactMap { contents.objects[$0] }
+      return Listing(objects, gap: contents.gap)
     }
   }
 
-  func upsert(_ object: R) -> Change<R>? { contents.withLock { $0.upsert(object) } }
-  func remove(_ key: NamespacedName) -> Change<R>? { contents.withLock { $0.remove(key) } }
+  package var availability: Availability { contents.withLock { $0.availability } }
 
-  /// Replaces the store's contents and returns the changes. If an object could not be decoded, the store keeps its
-  /// previous version.
-  func replace(_ snapshot: WatchSnapshot<R>) -> [Change<R>] {
-    contents.withLock { $0.replace(snapshot.objects, keeping: snapshot.unreadableKeys) }
+  /// The objects whose current version cannot be decoded, in the order of their keys.
+  package var undecodableObjects: [UndecodableObject] {
+    contents.withLock { $0.undecodable.values.sorted { $0.key < $1.key } }
+  }
+
+  /// The problems to report to the user: the rejection of the kind, and all undecodable objects.
+  package var readFailures: [ReadFailure] {
+    let rejection = contents.withLock { $0.availability.rejection == nil ? nil : $0.kindFailure }
+    return (rejection.map { [$0] } ?? []) + undecodableObjects.map(ReadFailure.undecodable)
+  }
+
+  /// Changes the contents.
+  ///
+  /// - Returns: The changed objects, and whether the availability or the undecodable objects have changed.
+  func update(
+    _ body: (inout StoreContents<R>) -> [Change<R>]
+  ) -> (changes: [Change<R>], affectsReadability: Bool) {
+    contents.withLock { contents in
+      let before = contents.readability
+      let changes = body(&contents)
+      return (changes, contents.readability != before)
+    }
   }
 }
 

@@ -100,21 +100,24 @@ package struct Watch<Key>: Sendable {
 }
 
 extension Watch where Key == Void {
-  /// An ``optional`` watch that fires when one of the informers has synced. An empty list causes no other event.
-  package static func syncs(of informers: [any AnyInformer]) -> Watch {
+  /// An ``optional`` watch that fires when what one of the informers can read changes, including its first list.
+  package static func readability(of informers: [any AnyInformer]) -> Watch {
     Watch(waitingFor: informers) { enqueue in
-      for informer in informers { informer.onSync { enqueue(()) } }
+      for informer in informers { informer.onReadabilityChange { enqueue(()) } }
     }.optional
   }
 
-  /// Watches an informer for changes that satisfy a predicate.
+  /// Watches an informer for changes that satisfy a predicate, and for all changes in what it can read.
   ///
   /// - Parameter waitsForSync: Whether the reconciler waits for the informer's cache to sync before starting.
   package static func changes<R: KubernetesResource>(
     of informer: Informer<R>, waitsForSync: Bool = true,
     where isRelevant: @escaping @Sendable (Change<R>) -> Bool = { _ in true }
   ) -> Watch {
-    Watch(informer, waitsForSync: waitsForSync) { isRelevant($0) ? () : nil }
+    Watch(waitingFor: waitsForSync ? [informer] : []) { enqueue in
+      informer.onChange { if isRelevant($0) { enqueue(()) } }
+      informer.onReadabilityChange { enqueue(()) }
+    }
   }
 }
 

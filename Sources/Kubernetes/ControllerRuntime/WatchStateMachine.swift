@@ -75,6 +75,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     /// Replace the contents of the store.
     case replace(WatchSnapshot<R>)
     case upsert(R)
+    case markUndecodable(UndecodableObject)
     case remove(NamespacedName)
     /// Log an error. `retry` is the delay before the next attempt, or `nil` if the retry is almost immediate.
     case report(KubernetesError, retry: Duration?)
@@ -252,13 +253,15 @@ struct WatchStateMachine<R: KubernetesResource> {
     switch watchEvent {
     case .upsert(let object, let version):
       partialSnapshot.objects[object.namespacedName] = object
+      partialSnapshot.undecodable[object.namespacedName] = nil
       partialSnapshot.version = version
     case .remove(let key, let version):
       partialSnapshot.objects[key] = nil
-      partialSnapshot.unreadableKeys.remove(key)
+      partialSnapshot.undecodable[key] = nil
       partialSnapshot.version = version
-    case .unreadable(let key, let version):
-      partialSnapshot.unreadableKeys.insert(key)
+    case .undecodable(let object, let version):
+      partialSnapshot.objects[object.key] = nil
+      partialSnapshot.undecodable[object.key] = object
       partialSnapshot.version = version
     case .bookmark(let version, let isEndOfInitialEvents):
       partialSnapshot.version = version
@@ -308,9 +311,9 @@ struct WatchStateMachine<R: KubernetesResource> {
     case .remove(let key, let version):
       watching.version = version
       action = .remove(key)
-    case .unreadable(_, let version):
+    case .undecodable(let object, let version):
       watching.version = version
-      action = nil
+      action = .markUndecodable(object)
     case .bookmark(let version, _):
       watching.version = version
       action = nil

@@ -8,6 +8,8 @@ package struct APIStatus: Codable, Sendable, Hashable {
   package var code: Int?
 
   package struct Details: Codable, Sendable, Hashable {
+    /// The name of the object that the error is about.
+    package var name: String?
     package var causes: [Cause]?
     package var retryAfterSeconds: Int?
   }

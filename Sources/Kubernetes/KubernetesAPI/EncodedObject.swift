@@ -103,6 +103,22 @@ package enum EncodedObject: Sendable {
     return (NamespacedName(namespace: namespace ?? "", name: name ?? ""), version ?? "")
   }
 
+  /// The IPs in `status.loadBalancer.ingress` of a Service. They are available even if the Service cannot be decoded.
+  package var ingressIPs: [String] {
+    switch self {
+    case .json(let text):
+      let entries = text["status"]?["loadBalancer"]?["ingress"]?.arrayValue ?? []
+      return entries.compactMap { $0["ip"]?.stringValue }
+    case .protobuf(let message):
+      var loadBalancer = try? message[3]?.message()[1]?.message()
+      var addresses: [String] = []
+      while let field = try? loadBalancer?.nextField() {
+        if field.number == 1, let ip = try? field.message()[1]?.string() { addresses.append(ip) }
+      }
+      return addresses
+    }
+  }
+
   /// Decodes the object as a `metav1.Status` error.
   package func status() throws -> APIStatus {
     switch self {

@@ -123,7 +123,7 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
 
   /// Decodes an integer. This one method satisfies the protocol's requirements for all integer types.
   func decode<Value: FixedWidthInteger & Decodable>(_ type: Value.Type) throws -> Value {
-    guard let wide = text.value.integerValue else {
+    guard let wide = text.value.integerValue ?? text.value.doubleValue?.nearbyInteger else {
       throw typeMismatch(type, expected: "an integer")
     }
     guard let narrow = Value(exactly: wide) else {
@@ -156,6 +156,14 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
       strings[name] = try decoder(for: value).decode(String.self)
     }
     return strings
+  }
+}
+
+extension Double {
+  /// The integer that this number is almost equal to. The API server accepts and stores such a number, for example
+  /// `3.0000000001`, in an integer field of a custom resource.
+  fileprivate var nearbyInteger: Int64? {
+    (self - rounded()).magnitude < 2e-9 * magnitude ? Int64(exactly: rounded()) : nil
   }
 }
 

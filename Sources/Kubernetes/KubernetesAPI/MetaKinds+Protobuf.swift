@@ -89,6 +89,7 @@ extension APIStatus.Details: ProtobufDecodable {
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
+    case 1: name = nilIfEqual("", try field.string())
     case 4: causes.append(try field.decode())
     case 5: retryAfterSeconds = nilIfEqual(0, try field.int32())
     default: break

@@ -146,11 +146,22 @@ extension Timestamp: Codable {
   package init(from decoder: any Decoder) throws {
     let container = try decoder.singleValueContainer()
     let text = try container.decode(String.self)
-    guard let time = Timestamp(text) else {
+    guard let time = Timestamp(text) ?? Timestamp(lenient: text) else {
       throw DecodingError.dataCorruptedError(
         in: container, debugDescription: "\"\(text)\" is not a valid RFC 3339 timestamp")
     }
     self = time
+  }
+
+  /// Parses the other strings that the API server accepts as a `date-time` in a custom resource. It allows any character
+  /// before the fraction, which is dropped here, and ignores everything from a second `T` on.
+  private init?(lenient text: String) {
+    let parts = text.lowercased().utf8.split(separator: UInt8(ascii: "t"))
+    guard parts.count >= 2 else { return nil }
+    let time = parts[1]
+    let zone = time.suffix(time.last == UInt8(ascii: "z") ? 1 : 6)
+    let bytes = Array(parts[0]) + Array("t".utf8) + Array(time.prefix(8)) + Array(zone)
+    self.init(String(decoding: bytes, as: UTF8.self))
   }
 
   package func encode(to encoder: any Encoder) throws {

@@ -9,15 +9,11 @@ extension APIClient {
     try await fetchObject(APIRequest(.get, R.resource.objectPath(namespace: namespace, name: name)))
   }
 
-  /// Gets an object, or returns `nil` if it does not exist (404).
+  /// Gets an object, or returns `nil` if it is proven not to exist. See ``provesAbsence(_:of:)``.
   package func find<R: KubernetesResource>(
     _ type: R.Type = R.self, _ name: String, namespace: String? = nil
   ) async throws -> R? {
-    do {
-      return try await get(R.self, name, namespace: namespace)
-    } catch let error as KubernetesError where error.isNotFound {
-      return nil
-    }
+    try await unlessAbsent(R.resource) { try await get(R.self, name, namespace: namespace) }
   }
 
   package func list<R: KubernetesResource>(

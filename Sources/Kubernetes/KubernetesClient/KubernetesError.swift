@@ -80,6 +80,8 @@ package struct KubernetesError: Error, Sendable {
   }
 
   package var isNotFound: Bool { failure == .notFound }
+  /// Whether this is a 404 for one object, as opposed to a 404 for its kind.
+  package var isObjectNotFound: Bool { isNotFound && status?.details?.name != nil }
   package var isConflict: Bool { failure == .conflict }
   package var isAlreadyExists: Bool { failure == .alreadyExists }
   package var isForbidden: Bool { failure == .forbidden }

@@ -116,16 +116,15 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   package func waitUntilReady() { trigger.schedule() }
 
-  /// The interval between retries while the Secret or a target is inaccessible, for example because of missing RBAC
-  /// permissions.
+  /// The interval between retries while RBAC does not permit updating a target.
   private static let accessRetryInterval = Duration.seconds(30)
 
   package func reconcile() async throws -> ReconcileResult {
-    if let error = secrets.unavailableError {
+    if let error = secrets.store.availability.rejection {
       disable(after: error)
-      return .requeue(after: Self.accessRetryInterval)
+      return .done
     }
-    let secret = secrets.store[secretName]
+    let secret = try secrets.store.lookup(secretName).get()
     let plan = try planner.plan(
       for: secret.map { $0.data ?? [:] }, served: servedCertificate.certificates,
       now: time.wallClock)
@@ -144,11 +143,6 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       let wait = try await injectCABundle(certificates, secret: secret)
       if let wait { next = min(next, wait) }
       if let wait = try updateServedCertificate(certificates) { next = min(next, wait) }
-      // Poll while access to a target is forbidden. If the target does not exist, its informer sends no event when
-      // access is restored.
-      if targets.contains(where: { $0.informer.unavailableError?.isForbidden == true }) {
-        next = min(next, Self.accessRetryInterval)
-      }
       return .requeue(after: next)
     }
   }
@@ -204,7 +198,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     let bundle = certificates.trustBundle
     var wait: Duration?
     for (target, informer) in targets {
-      guard let object = informer.store.values.first,
+      guard let object = informer.store.list().partial.first,
         let changed = object.injectingCABundle(bundle)
       else {
         // The target is gone or up to date, so clear any earlier permission error.
@@ -250,7 +244,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   private func checkTargetPermissions() -> String? {
     let forbidden = state.withLock { $0.forbiddenTargets }
     let names = targets.filter { target, informer in
-      forbidden.contains(target) || informer.unavailableError?.isForbidden ?? false
+      forbidden.contains(target) || informer.store.availability.rejection?.isForbidden == true
     }.map(\.target.description)
     let text =
       names.isEmpty
@@ -268,7 +262,8 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   private func updateServedCertificate(_ certificates: WebhookCertificates) throws -> Duration? {
     let authority = certificates.signingAuthorityPEM
     let waiting = targets.filter { _, informer in
-      informer.store.values.contains { !$0.trusts(authority: authority) }
+      // A target that cannot be read may still trust only the previous CA.
+      informer.store.list().ifComplete?.allSatisfy { $0.trusts(authority: authority) } != true
     }
     let now = time.now
     let trustedFor: Duration? = state.withLock { state in

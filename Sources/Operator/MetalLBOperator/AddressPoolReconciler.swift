@@ -37,6 +37,14 @@ struct AddressPoolReconciler: SingletonReconciler {
     [addressPools, configMaps, deployments] + customResources.informers
   }
 
+  /// The reasons why the AddressPools in the operator's namespace cannot be read.
+  var readFailures: [ReadFailure] {
+    addressPools.readFailures.filter { failure in
+      guard case .undecodable(let object) = failure else { return true }
+      return object.metadata.namespace == namespace
+    }
+  }
+
   var watches: [Watch<Void>] {
     let (singleton, configKey, trigger) = (metalLBs.singletonKey, configMapKey, trigger)
     return [
@@ -81,10 +89,24 @@ struct AddressPoolReconciler: SingletonReconciler {
   }
 
   private func renderPools() async throws {
-    let pools = addressPools.store.values
+    let isListed = addressPools.store.availability == .listed
+    var errors: [String: FieldError] = [:]
+    let listing = addressPools.store.list { object in
+      if object.metadata.namespace == namespace {
+        let advice = ReadFailure.undecodable(object).advice
+        errors[object.metadata.name] = FieldError(
+          .unreadable, field: "", "\(object.reason); \(advice)")
+      }
+      return AddressPool(standingInFor: object)
+    }
+    // Without the list, every entry would seem to be deleted. ``InstallationReconciler`` reports the cause.
+    guard let pools = listing.ifComplete else { return }
     let localPools = pools.filter { $0.metadata.namespace == namespace && !$0.isBeingDeleted }
-    let configMap = objects.object(configMapKey) ?? configMaps.store[configMapKey.name]
-    let legacyChartConfigMap = configMap == nil ? configMaps.store.values.legacyChartConfigMap : nil
+    let metalLB = try metalLBs.activeMetadata().map { MetalLB(metadata: $0) }
+    let configMap =
+      try objects.object(configMapKey) ?? configMaps.store.lookup(configMapKey.name).get()
+    let legacyChartConfigMap =
+      try configMap == nil ? configMaps.store.list().complete().legacyChartConfigMap : nil
     // The operator does not read Secrets here, so BGP passwords stored in Secrets are not compared with the ConfigMap's
     // entries.
     var sources = ConfigurationSources(addressPools: localPools)
@@ -93,18 +115,29 @@ struct AddressPoolReconciler: SingletonReconciler {
       legacyChartConfigMap.map { ConfigMapOwner.ownedByChart($0) }
       ?? ConfigMapOwner(configMap, sources: sources)
     let rendered = LegacyDocument.read(configMap?.legacyText ?? "").document.pools
+    // A restore can create the CRD, the pools and the ConfigMap before the informer notices the CRD.
+    if !isListed, !rendered.isEmpty {
+      guard await client.isConfirmedMissing(AddressPool.resource) else { return }
+    }
+    // A pool that has lost a conflict stays excluded while the winner cannot be read.
+    let ipAddressPools = customResources.ipAddressPools.store.list()
+    var undecided: Set<String> = []
+    if let gap = ipAddressPools.gap {
+      undecided = Set(localPools.filter(\.hasLostToIPAddressPool).map(\.metadata.name))
+      for name in undecided { errors[name] = FieldError(.unreadable, field: "", gap.description) }
+    }
     let admission = AddressPoolAdmission(
-      pools: localPools, ipAddressPools: customResources.ipAddressPools.store.values,
-      rendered: rendered)
+      pools: localPools, ipAddressPools: ipAddressPools.partial, rendered: rendered, errors: errors)
 
     if ownership.isManagedByOperator {
-      try await syncConfigMap(admission.document, isEmpty: localPools.isEmpty, existing: configMap)
+      try await syncConfigMap(
+        admission.document, isEmpty: localPools.isEmpty, existing: configMap, owner: metalLB)
     }
     // An orphaned controller keeps serving the ConfigMap as it was last written.
-    let hasController = deployments.store.values.contains(where: \.isMetalLBController)
-    for decision in admission.decisions {
-      let isUsed =
-        metalLBs.current != nil || hasController && rendered.contains { $0 == decision.entry }
+    let mayHaveController =
+      deployments.store.list().ifComplete?.contains(where: \.isMetalLBController) ?? true
+    for decision in admission.decisions where !undecided.contains(decision.pool.metadata.name) {
+      let isUsed = metalLB != nil || mayHaveController && rendered.contains { $0 == decision.entry }
       try await report(
         Readiness(decision, ownership, configMap: configMapKey.name, isUsed: isUsed),
         on: decision.pool)
@@ -112,11 +145,10 @@ struct AddressPoolReconciler: SingletonReconciler {
     for pool in pools where pool.metadata.namespace != namespace && !pool.isBeingDeleted {
       try await reportIgnored(pool)
     }
+    let metalLBUIDs = metalLBs.informer.store.list { MetalLB(metadata: $0.metadata) }.partial.map(
+      \.metadata.uid)
     statusWriter.removeAll(
-      except: Set(
-        pools.compactMap(\.metadata.uid) + metalLBs.informer.store.values.compactMap(\.metadata.uid)
-      )
-    )
+      except: Set((pools.map(\.metadata.uid) + metalLBUIDs).compactMap(\.self)))
   }
 
   /// Writes the ConfigMap. ``InstallationReconciler`` deletes it together with the other objects.
@@ -126,7 +158,7 @@ struct AddressPoolReconciler: SingletonReconciler {
   ///
   /// Throws a conflict if `configMap` is outdated, because the write could destroy a user's document.
   private func syncConfigMap(
-    _ document: LegacyDocument, isEmpty: Bool, existing configMap: LiveObject?
+    _ document: LegacyDocument, isEmpty: Bool, existing configMap: LiveObject?, owner: MetalLB?
   ) async throws {
     if isEmpty {
       guard let configMap, !configMap.isBeingDeleted else { return }
@@ -138,7 +170,7 @@ struct AddressPoolReconciler: SingletonReconciler {
           metadata: ["object": "\(configMapKey)"])
       }
     }
-    guard let metalLB = metalLBs.current else { return }
+    guard let metalLB = owner else { return }
     if configMap?.isOwnedByMetalLB == false {
       // After a deletion with `--cascade=orphan`, a restored owner reference would get the ConfigMap garbage collected.
       let stored = try await client.find(MetalLB.self, MetalLB.singletonName, namespace: namespace)
@@ -245,6 +277,13 @@ extension Readiness {
         self = .unserved
       }
     }
+  }
+}
+
+extension AddressPool {
+  fileprivate var hasLostToIPAddressPool: Bool {
+    let winners = metadata.conflictWinners.union(status?.conflictsWith ?? [])
+    return winners.contains { $0.hasPrefix("\(IPAddressPool.resource.kind)/") }
   }
 }
 

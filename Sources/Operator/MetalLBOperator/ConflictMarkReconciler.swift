@@ -27,16 +27,30 @@ struct ConflictMarkReconciler: SingletonReconciler {
     var sources = ConfigurationSources()
     customResources.populate(&sources)
     let kinds: [[any ConfigurationResource]] = [
-      addressPools.store.values.filter { $0.metadata.namespace == namespace },
+      addressPools.store.list().partial.filter { $0.metadata.namespace == namespace },
       sources.ipAddressPools,
       sources.l2Advertisements, sources.bgpAdvertisements, sources.knownPeers, sources.communities,
     ]
     var delays: [Duration] = []
     let objects = Array(kinds.joined())
+    let informers = customResources.informers + [addressPools]
+    let failures = informers.flatMap(\.readFailures)
     for object in objects {
+      // A winner that cannot be read is not gone, so its name stays in the mark.
+      let hasUnreadableWinner = object.metadata.conflictWinners.contains { winner in
+        failures.contains { hides($0, winner) }
+      }
+      guard !hasUnreadableWinner else { continue }
       if let delay = try await updateMark(of: object, among: objects) { delays.append(delay) }
     }
     return delays.min().map { .requeue(after: $0) } ?? .done
+  }
+
+  /// Returns whether a failure may concern the object that a mark names as `KIND/NAME`.
+  private func hides(_ failure: ReadFailure, _ winner: String) -> Bool {
+    let prefix = "\(failure.kind.kind)/"
+    guard case .undecodable(let object) = failure else { return winner.hasPrefix(prefix) }
+    return object.key.namespace == namespace && winner == prefix + object.key.name
   }
 
   /// Returns the time after which the object must be checked again, if any.

@@ -36,9 +36,12 @@ struct FallbackStatusReconciler: SingletonReconciler {
   func waitUntilReady() { trigger.schedule() }
 
   func reconcile() async throws -> ReconcileResult {
+    let deployments = deployments.store.list()
     let controller = ControllerPresence(
-      deployments: deployments.store.values, hasMetalLB: metalLBs.current != nil,
+      deployments: deployments.partial, hasMetalLB: try metalLBs.activeMetadata() != nil,
       environment: environment)
+    // A Deployment that cannot be read may be a controller.
+    if controller == .absent, deployments.gap != nil { return .done }
     var sources = ConfigurationSources()
     customResources.populate(&sources)
     // Peers come last, because writing their status can depend on the conversion webhook.

@@ -1,5 +1,6 @@
 import ControllerRuntime
 import KubernetesAPI
+import KubernetesClient
 import Logging
 import MetalLBAPI
 import OperatorRendering
@@ -20,7 +21,9 @@ struct IgnoredMetalLBReconciler: Reconciler {
   }
 
   func reconcile(_ name: NamespacedName) async throws -> ReconcileResult {
-    guard let object = metalLBs[name] else { return .done }
+    guard let object = metalLBs.informer.store.lookup(name).ifPresent,
+      object.metadata.deletionTimestamp == nil
+    else { return .done }
     let problem = problem(with: name)
     let conditions = object.status?.conditions ?? []
     let reason = conditions.first { $0.type == MetalLB.ConditionType.degraded.rawValue }?

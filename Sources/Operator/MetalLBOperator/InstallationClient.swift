@@ -48,8 +48,9 @@ struct InstallationClient: Sendable {
     var response = Lookup.Response()
     switch lookup {
     case .object(let key):
-      response.object = try LiveObject(
-        await client.get(key.resource, key.name.name, namespace: key.name.namespace))
+      response.object = try await client.find(
+        key.resource, key.name.name, namespace: key.name.namespace
+      ).map(LiveObject.init)
     case .pods(let selector):
       response.pods = try await client.list(
         Pod.self, namespace: environment.namespace, options: ListOptions(labelSelector: selector)
@@ -63,11 +64,13 @@ struct InstallationClient: Sendable {
       response.daemonSets = try await client.list(DaemonSet.self, namespace: environment.namespace)
         .items
     case .frrConfigurations(let namespace):
-      response.frrConfigurations = try await client.list(
-        FRRConfiguration.self, namespace: namespace
-      ).items
+      let objects = try await client.unlessAbsent(FRRConfiguration.resource) {
+        try await client.listSeparately(FRRConfiguration.self, namespace: namespace).objects
+      }
+      response.frrConfigurations = objects ?? []
     case .clusterOwner:
-      response.clusterOwner = try await ClusterInfo.readClusterOwner(client, environment)
+      var reader = ClusterInfo.Reader(client: client, environment: environment)
+      response.clusterOwner = try await reader.clusterOwner()
     case .renderedPodAdmission(let pod, _):
       _ = try await client.create(
         pod.jsonValue(), Pod.resource, options: WriteOptions(dryRun: true))

@@ -15,7 +15,7 @@ import Timekeeping
 /// the ``InstallationClient``. All decisions are made in the plan.
 final class InstallationReconciler: SingletonReconciler {
   let trigger: Trigger
-  private let clusterInfo: ClusterInfo
+  private let clusterInfo: ClusterInfoRefresher
   private let options: OperatorOptions
   private let metalLBs: MetalLBObjects
   private let objects: OwnedObjects
@@ -40,7 +40,7 @@ final class InstallationReconciler: SingletonReconciler {
   private let configMapWriteFailure = Mutex<String?>(nil)
 
   init(
-    _ clusterInfo: ClusterInfo, options: OperatorOptions, metalLBs: MetalLBObjects,
+    _ clusterInfo: ClusterInfoRefresher, options: OperatorOptions, metalLBs: MetalLBObjects,
     objects: OwnedObjects, openShift: OpenShiftSettings?, platformScanner: PlatformScanner,
     addressPoolReconciler: AddressPoolReconciler,
     reporter: MetalLBStatusReporter, client: APIClient, metrics: OperatorMetrics, manager: Manager
@@ -113,7 +113,8 @@ final class InstallationReconciler: SingletonReconciler {
           || change.old?.hostRulesFailure != change.new?.hostRulesFailure
       }.optional,
       platformScanner.watch.optional,
-      .syncs(of: informers),
+      clusterInfo.changes.watch,
+      .readability(of: informers + [addressPoolReconciler.addressPools]),
     ]
     let definitionWatches: [Watch<Void>] = definitions.map { informer in
       .changes(of: informer, waitsForSync: false) {
@@ -144,29 +145,26 @@ final class InstallationReconciler: SingletonReconciler {
 
   private func makeSnapshot() throws -> InstallationSnapshot {
     var snapshot = InstallationSnapshot(
-      options: options, cluster: clusterInfo, now: time.now, wallClock: time.wallClock)
+      options: options, cluster: clusterInfo.current, now: time.now, wallClock: time.wallClock)
     snapshot.history = history.withLock { $0 }
-    snapshot.metalLB = metalLBs.informer.store[metalLBs.singletonKey]
-    snapshot.unlistedKinds = objects.unlistedKinds
+    snapshot.metalLB = metalLBs.singleton
+    snapshot.availability = objects.availability
+    snapshot.addressPoolFailures = addressPoolReconciler.readFailures
     for key in objects.keys { try snapshot.setObject(objects.object(key), for: key) }
     snapshot.lastApplied = objects.lastApplied
-    snapshot.unservedKinds = objects.unservedKinds
     snapshot.writeConflicts = objects.conflicts
-    if serviceAccounts.hasSynced, serviceAccounts.unavailableError == nil {
-      snapshot.serviceAccounts = serviceAccounts.store.values
-    }
-    snapshot.hasFloatingIPHooks = l2Advertisements.store.values.contains {
-      $0.spec?.extensions?.floatingIPHook != nil
-    }
-    snapshot.outdatedCRDs = definitions.flatMap(\.store.values).filter(\.isOutdated)
+    snapshot.serviceAccounts = serviceAccounts.store.list().ifComplete
+    let advertisements = l2Advertisements.store.list()
+    let hasHooks = advertisements.partial.contains { $0.spec?.extensions?.floatingIPHook != nil }
+    snapshot.hasFloatingIPHooks = hasHooks || advertisements.gap == nil ? hasHooks : nil
+    snapshot.outdatedCRDs = definitions.flatMap { $0.store.list().partial }.filter(\.isOutdated)
       .map(\.metadata.name)
     snapshot.isPlatformKnown = platformScanner.hasScanned
+    snapshot.hasScannedDaemonSets = platformScanner.hasScannedDaemonSets
     snapshot.platformInfo = platformScanner.platformInfo
-    snapshot.speakerReports = SpeakerReports(states: configurationStates.store.values)
+    snapshot.speakerReports = SpeakerReports(states: configurationStates.store.list().partial)
     snapshot.configMapWriteFailure = configMapWriteFailure.withLock { $0 }
-    if let tls = openShift?.tls(initially: clusterInfo.tls) {
-      snapshot.options.environment.tls = tls
-    }
+    snapshot.setClusterTLS(openShift?.tls ?? .absent)
     snapshot.networkOperator = openShift?.networkOperator
     snapshot.network = openShift?.network
     return snapshot
@@ -174,8 +172,8 @@ final class InstallationReconciler: SingletonReconciler {
 
   /// Reports the conditions of a final plan. The plan's failure takes precedence over a failed status update.
   private func finish(_ plan: InstallationPlan) async throws -> ReconcileResult {
-    if plan.snapshot.metalLB == nil { metrics.recordDegraded(false) }
-    if let metalLB = plan.snapshot.metalLB, let conditions = plan.conditions {
+    if plan.snapshot.metalLB.isAbsent { metrics.recordDegraded(false) }
+    if let metalLB = plan.snapshot.metalLB.objectOrStandIn, let conditions = plan.conditions {
       // A failed node has its own alert, and must not hide later problems.
       let reason = conditions.problem?.reason
       metrics.recordDegraded(reason != nil && reason != .nodesNotReady)

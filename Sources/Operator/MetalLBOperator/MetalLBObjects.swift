@@ -14,24 +14,29 @@ struct MetalLBObjects: Sendable {
     NamespacedName(namespace: namespace, name: MetalLB.singletonName)
   }
 
-  /// The MetalLB resource that takes effect, or `nil` if it does not exist or is being deleted.
-  var current: MetalLB? { self[singletonKey] }
+  /// The MetalLB resource that takes effect, even if it is being deleted. It is unknown if its current version cannot be
+  /// decoded, so that the operator behaves the same before and after a restart.
+  var singleton: Presence<MetalLB> {
+    let undecodable = informer.store.undecodableObjects.first { $0.key == singletonKey }
+    return undecodable.map { .unknown(.undecodable($0)) } ?? informer.store.lookup(singletonKey)
+  }
 
-  /// The MetalLB resource with the given name, or `nil` if it does not exist or is being deleted. Nothing should be
-  /// installed for a resource that is being deleted.
-  subscript(name: NamespacedName) -> MetalLB? {
-    guard let object = informer.store[name], object.metadata.deletionTimestamp == nil else {
-      return nil
-    }
-    return object
+  /// Returns the metadata of the MetalLB resource that takes effect, or `nil` if the resource does not exist or is being
+  /// deleted. The spec does not have to be decodable.
+  func activeMetadata() throws -> ObjectMeta? {
+    let singleton = singleton
+    let metadata = try singleton.objectOrStandIn?.metadata ?? singleton.get()?.metadata
+    return metadata?.deletionTimestamp == nil ? metadata : nil
   }
 
   /// The reason why MetalLB resources cannot be listed, or `nil` if listing works. The operator is not ready while
   /// listing fails.
   var readinessFailure: String? {
-    guard let error = informer.unavailableError else { return nil }
-    return error.isNotFound
-      ? "the MetalLB CRD is not installed; apply the CRDs from the installation manifest"
-      : "failed to list MetalLB resources: \(error)"
+    switch informer.store.availability {
+    case .listed, .notListed: nil
+    case .notInstalled:
+      "the MetalLB CRD is not installed; apply the CRDs from the installation manifest"
+    case .rejected(let error): "failed to list MetalLB resources: \(error)"
+    }
   }
 }

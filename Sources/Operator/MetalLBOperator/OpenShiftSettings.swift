@@ -26,12 +26,13 @@ struct OpenShiftSettings: Sendable {
 
   var informers: [Informer<LiveObject>] { [apiServers, clusterOperators, networks] }
 
-  /// Returns the cluster-wide TLS settings for servers, or `nil` if there are none.
-  ///
-  /// - Parameter initial: The settings that were read at startup, which apply until the informer has synced.
-  func tls(initially initial: OperatorEnvironment.TLSOptions?) -> OperatorEnvironment.TLSOptions? {
-    guard apiServers.hasSynced else { return initial }
-    return apiServers.store.values.first.map { TLSProfile.options($0.value) }
+  /// The cluster-wide TLS settings for servers.
+  var tls: Presence<OperatorEnvironment.TLSOptions> {
+    switch apiServers.store.lookup(NamespacedName(name: TLSProfile.objectName)) {
+    case .present(let object): .present(TLSProfile.options(object.value))
+    case .absent: .absent
+    case .unknown(let failure): .unknown(failure)
+    }
   }
 
   /// Calls the handler with the TLS settings whenever they may have changed.
@@ -40,8 +41,8 @@ struct OpenShiftSettings: Sendable {
   }
 
   /// The ClusterOperator object that reports the network operator's version.
-  var networkOperator: JSONValue? { clusterOperators.store.values.first?.value }
+  var networkOperator: JSONValue? { clusterOperators.store.list().partial.first?.value }
 
   /// The configuration of the network operator.
-  var network: JSONValue? { networks.store.values.first?.value }
+  var network: JSONValue? { networks.store.list().partial.first?.value }
 }

@@ -21,6 +21,8 @@ extension Operator {
     let scanner = PlatformScanner(
       client: client, namespace: namespace, version: clusterInfo.version,
       interval: options.platformScanInterval, time: time, logger: logger)
+    let refresher = ClusterInfoRefresher(
+      clusterInfo, client: client, environment: options.environment, time: time)
     let metalLBs = MetalLBObjects(
       informer: Informer(client: client, time: time, logger: logger), namespace: namespace)
     let objects = OwnedObjects(
@@ -47,7 +49,7 @@ extension Operator {
       logger: logger,
       trigger: manager.makeTrigger(maximumDelay: Self.maximumRetryDelay))
     let installation = InstallationReconciler(
-      clusterInfo, options: options, metalLBs: metalLBs, objects: objects, openShift: openShift,
+      refresher, options: options, metalLBs: metalLBs, objects: objects, openShift: openShift,
       platformScanner: scanner,
       addressPoolReconciler: addressPools, reporter: reporter, client: client, metrics: metrics,
       manager: manager)
@@ -65,7 +67,7 @@ extension Operator {
       metalLBs: metalLBs, reporter: reporter, platformScanner: scanner,
       queue: manager.makeQueue(maximumDelay: Self.maximumRetryDelay))
 
-    manager.add(services: [recorder, scanner, metalLBs.informer])
+    manager.add(services: [recorder, scanner, refresher, metalLBs.informer])
     manager.add(services: addressPools.informers + installation.informers)
     // The reconciler names are also used as metric label values.
     manager.add(installation, name: "installation", watchdog: watchdog)

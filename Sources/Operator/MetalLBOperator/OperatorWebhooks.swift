@@ -73,12 +73,13 @@ package struct OperatorWebhooks: Sendable {
     let isInOwnNamespace = name.namespace == environment.namespace
     let (pools, ipAddressPools): ([AddressPool], [IPAddressPool])
     do {
-      async let allPools = client.list(AddressPool.self).items
+      // A pool that cannot be decoded must not block other changes, or its own repair.
+      async let allPools = client.listSeparately(AddressPool.self, namespace: nil).objects
       // List IPAddressPools only in the operator's namespace. Pools in other namespaces have no effect, and the
       // operator's ServiceAccount may lack permission to read them.
       async let otherPools =
         isInOwnNamespace
-        ? client.list(IPAddressPool.self, namespace: environment.namespace).items : []
+        ? client.listSeparately(IPAddressPool.self, namespace: environment.namespace).objects : []
       (pools, ipAddressPools) = try await (allPools, otherPools)
     } catch {
       return .failed("failed to list existing pools: \(error.plainText)")

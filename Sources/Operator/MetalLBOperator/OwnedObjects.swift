@@ -68,7 +68,7 @@ final class OwnedObjects: Sendable {
     }
   }
 
-  /// Watches all owned objects. The watch does not wait for optional kinds; see ``unlistedKinds``.
+  /// Watches all owned objects. The watch does not wait for optional kinds; see ``availability``.
   ///
   /// - Parameter handler: Called once ``object(_:)`` reflects a change. It is also called when a repair is
   ///   postponed. In that case, `repairDelay` is how long to wait before reapplying the object.
@@ -80,16 +80,19 @@ final class OwnedObjects: Sendable {
     }
   }
 
-  /// Returns the last known state of an object, or `nil` if it does not exist or lacks the inventory label.
+  /// Returns the last known state of an object, or `nil` if the cache lacks it. That does not prove its absence, because
+  /// the object may lack the inventory label, or its kind may be unreadable.
   func object(_ key: ObjectKey) -> LiveObject? {
     let store = informer(of: key.resource)?.store
-    return pendingWrites.withLock { $0.latestObject(for: key, cached: store?[key.name]) }
+    return pendingWrites.withLock {
+      $0.latestObject(for: key, cached: store?.lookup(key.name).ifPresent)
+    }
   }
 
   /// The keys of all objects that may exist, including those whose creation no informer has observed yet.
   var keys: Set<ObjectKey> {
     let cached = informers.flatMap { informer in
-      informer.store.keys.map { ObjectKey(informer.kind, $0) }
+      informer.store.keys().partial.map { ObjectKey(informer.kind, $0) }
     }
     return Set(cached).union(lastApplied.keys)
   }
@@ -99,12 +102,9 @@ final class OwnedObjects: Sendable {
     applyHistory.withLock { $0.mapValues(\.lastAppliedObject) }
   }
 
-  /// The kinds whose informer has not synced.
-  var unlistedKinds: Set<ResourceKind> { Set(informers.filter { !$0.hasSynced }.map(\.kind)) }
-
-  /// The kinds whose informer got a 404.
-  var unservedKinds: Set<ResourceKind> {
-    Set(informers.filter { $0.unavailableError?.isNotFound == true }.map(\.kind))
+  /// Whether each kind can be read.
+  var availability: [ResourceKind: Availability] {
+    Dictionary(informers.map { ($0.kind, $0.store.availability) }) { first, _ in first }
   }
 
   /// A user-facing message for each object that another client keeps changing or deleting.
@@ -135,7 +135,8 @@ final class OwnedObjects: Sendable {
       }
       // Record the write as pending only if the informer is running, because only an informer event clears a pending
       // write.
-      if informer(of: key.resource)?.unavailableError == nil {
+      let availability = informer(of: key.resource)?.store.availability
+      if availability?.rejection == nil, availability != .notInstalled {
         pendingWrites.withLock { _ = $0.finishWrite(of: key, written: written) }
       } else {
         pendingWrites.withLock { _ = $0.recordFailedWrite(of: key) }

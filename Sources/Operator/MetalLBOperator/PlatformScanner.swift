@@ -26,6 +26,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
   private struct State {
     var platformInfo: PlatformInfo
     var hasScanned = false
+    var hasScannedDaemonSets = false
     /// The resources that the last scan skipped because access was forbidden.
     var forbiddenResources: Set<String> = []
   }
@@ -47,6 +48,9 @@ final class PlatformScanner: ServiceLifecycle.Service {
 
   /// Whether a scan has succeeded. Until then, ``platformInfo`` contains only the version.
   var hasScanned: Bool { state.withLock { $0.hasScanned } }
+
+  /// Whether the last successful scan could list the DaemonSets, and would therefore have found other speakers.
+  var hasScannedDaemonSets: Bool { state.withLock { $0.hasScannedDaemonSets } }
 
   /// Whether the namespace still contains the speakers of upstream's chart, which a migration is about to delete.
   private var isMigrating: Bool {
@@ -81,9 +85,14 @@ final class PlatformScanner: ServiceLifecycle.Service {
       logger.debug("platform check failed", metadata: ["error": "\(error.plainText)"])
       return false
     }
-    let hasChanged = state.withLock { exchange(&$0.platformInfo, with: found) } != found
-    let isFirstScan = !state.withLock { exchange(&$0.hasScanned, with: true) }
-    if hasChanged || isFirstScan { changes.send(()) }
+    let hasChanged = state.withLock { state in
+      let before = (state.platformInfo, state.hasScanned, state.hasScannedDaemonSets)
+      state.platformInfo = found
+      state.hasScanned = true
+      state.hasScannedDaemonSets = !state.forbiddenResources.contains(DaemonSet.resource.plural)
+      return before != (found, true, state.hasScannedDaemonSets)
+    }
+    if hasChanged { changes.send(()) }
     return true
   }
 
@@ -97,7 +106,8 @@ final class PlatformScanner: ServiceLifecycle.Service {
     let options = ListOptions(limit: 100)
     try await skippingIfForbidden("nodes") {
       try await client.forEach(Node.resource, options: options) { node in
-        platformInfo.add(try node.decode(Node.self))
+        // The speakers report a Node that cannot be decoded.
+        if let node = try? node.decode(Node.self) { platformInfo.add(node) }
       }
     }
     for kind in [DaemonSet.resource, Deployment.resource] {

@@ -73,8 +73,10 @@ final class StatusWriter: Sendable {
       pendingWrites.withLock { _ = $0.finishWrite(of: uid, written: written) }
     } catch {
       pendingWrites.withLock { _ = $0.recordFailedWrite(of: uid) }
-      if let rejection = error as? KubernetesError, rejection.isNotFound { return nil }
-      throw error
+      guard let rejection = error.asKubernetesError,
+        await client.provesAbsence(rejection, of: R.resource)
+      else { throw error }
+      return nil
     }
     return StatusChange(previous: previous, conditions: conditions)
   }

@@ -13,11 +13,13 @@ extension MetalLBValidation {
     }
   }
 
-  /// Returns a warning for each memory limit that is too low, and for each field that is set but has no effect.
+  /// Returns a warning for each unknown enum value, each memory limit that is too low, and each field that has no effect.
   ///
   /// - Parameter backend: The result of ``BGPBackend/effective(for:environment:speaker:)``.
   package static func warnings(about metalLB: MetalLB, backend: BGPBackend) -> [Warning] {
-    lowMemoryLimits(of: metalLB).map { Warning(reason: .lowMemoryLimit, message: $0) }
+    let unknownValues = metalLB.spec?.schemaViolations.unknownValues ?? []
+    return unknownValues.map { Warning(reason: .unknownValue, message: $0) }
+      + lowMemoryLimits(of: metalLB).map { Warning(reason: .lowMemoryLimit, message: $0) }
       + ignoredFields(of: metalLB, backend: backend).map {
         Warning(reason: .ignoredField, message: $0)
       }

@@ -26,7 +26,12 @@ package enum MetalLBValidation {
         spec.speakerConfig?.affinity, field: "spec.speakerConfig.affinity")
       + gratuitousARPIntervalProblems(spec) + backendProblems(spec, environment)
       + alwaysBlockProblems(spec)
-      + excludedInterfaceProblems(spec)
+      + excludedInterfaceProblems(spec) + rangeProblems(spec)
+  }
+
+  /// Checks the bounds of the schema again, because the resource may have been stored under another CRD.
+  private static func rangeProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
+    spec.schemaViolations.rangeErrors.map { MetalLBProblem(field: $0.field, message: $0.message) }
   }
 
   /// Checks tolerations. In `core/v1`, only `NoExecute` evicts Pods, so `tolerationSeconds` is meaningless for other

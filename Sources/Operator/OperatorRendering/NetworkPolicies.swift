@@ -1,4 +1,4 @@
-import KubernetesAPI
+package import KubernetesAPI
 
 /// A destination that Pods in the namespace connect to. Destinations are restricted by port, not by host. Each feature
 /// that makes outgoing connections has a case here and a rule in the network policies of its Pods.
@@ -27,6 +27,20 @@ enum EgressDestination: Sendable, Hashable {
         })
     case .all: return .init()
     }
+  }
+}
+
+/// The egress that the controller's stored NetworkPolicy allows.
+package struct ControllerEgress {
+  package var apiServerPorts: [Int]
+  package var allowsFloatingIPHooks: Bool
+
+  /// Reads the rules, which are rendered in this order: the API server, DNS, and optionally the floating IP hooks.
+  package init(policy: JSONValue) {
+    let rules = policy[path: ["spec", "egress"]]?.arrayValue ?? []
+    let ports = rules.first?["ports"]?.arrayValue ?? []
+    apiServerPorts = ports.compactMap { try? $0["port"]?.decode(Int.self) }
+    allowsFloatingIPHooks = rules.count > 2
   }
 }
 

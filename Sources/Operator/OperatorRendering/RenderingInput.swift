@@ -3,7 +3,11 @@ package import MetalLBAPI
 
 /// The input for rendering the workloads.
 package struct RenderingInput: Sendable, Hashable {
-  package var metalLB: MetalLB
+  package var metalLB: MetalLB {
+    didSet { spec = metalLB.effectiveSpec }
+  }
+  /// The settings to render. A component does not start with an option value of a later version.
+  private(set) var spec: MetalLB.Spec
   package var environment: OperatorEnvironment
   package var platform: Platform
   package var backend: BGPBackend
@@ -39,6 +43,7 @@ package struct RenderingInput: Sendable, Hashable {
     clusterScopedOwner: OwnerReference? = nil
   ) {
     self.metalLB = metalLB
+    spec = metalLB.effectiveSpec
     self.environment = environment
     self.platform = platform
     self.backend = backend
@@ -51,7 +56,6 @@ package struct RenderingInput: Sendable, Hashable {
   package static let defaultAPIServerPorts = [443, 6443]
 
   var namespace: String { environment.namespace }
-  var spec: MetalLB.Spec { metalLB.spec ?? MetalLB.Spec() }
 
   var runsSpeakers: Bool { metalLB.runsSpeakers }
 
@@ -66,7 +70,7 @@ package struct RenderingInput: Sendable, Hashable {
     spec.extensions?.exclusionLabelPolicy.map { $0 == .ignore } ?? environment.ignoresExclusionLabel
   }
 
-  var logLevel: String { spec.logLevel.flatMap { $0.isEmpty ? nil : $0 } ?? "info" }
+  var logLevel: String { spec.logLevel ?? "info" }
 
   /// Returns the metadata of an object in the operator's namespace.
   func metadata(_ name: String, component: String, annotations: [String: String] = [:])
@@ -90,6 +94,8 @@ extension RenderingInput {
 }
 
 extension MetalLB {
+  fileprivate var effectiveSpec: Spec { spec?.withoutUnknownValues ?? Spec() }
+
   /// Whether the operator deploys speakers. Without speakers, MetalLB only assigns addresses.
   package var runsSpeakers: Bool { spec?.extensions?.speakers != .disabled }
 }

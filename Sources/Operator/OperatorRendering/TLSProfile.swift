@@ -74,6 +74,16 @@ package enum TLSSettings {
           "TLS_MIN_VERSION": options.minVersion,
         ]))
   }
+
+  /// Returns the options in a stored ConfigMap.
+  package static func options(in configMap: JSONValue) -> OperatorEnvironment.TLSOptions {
+    var options = OperatorEnvironment.TLSOptions()
+    options.cipherSuites = configMap[path: ["data", "TLS_CIPHER_SUITES"]]?.stringValue ?? ""
+    options.curvePreferences =
+      configMap[path: ["data", "TLS_CURVE_PREFERENCES"]]?.stringValue ?? ""
+    options.minVersion = configMap[path: ["data", "TLS_MIN_VERSION"]]?.stringValue ?? ""
+    return options
+  }
 }
 
 /// The webhook server Pods that validate pools and peers, whether they run our image or upstream's.

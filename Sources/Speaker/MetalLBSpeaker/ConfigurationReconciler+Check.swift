@@ -2,6 +2,7 @@ import ClusterConfiguration
 import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
+import KubernetesClient
 import Logging
 import Timekeeping
 
@@ -54,7 +55,7 @@ extension ConfigurationReconciler {
           + (bgp?.warnings(about: valid, labels: labels) ?? []) + returnPaths
       } ?? []
     let problems = bgp?.backend.configurationProblems ?? []
-    assessment.warnings = warnings + configurationCheck.otherWarnings()
+    assessment.warnings = warnings + configurationCheck.otherWarnings() + unreadableInputWarnings
     assessment.problems += problems
     configurationCheck.stateWriter.report(assessment)
     for problem in problems where !configurationCheck.reportedProblems.contains(problem) {
@@ -67,6 +68,15 @@ extension ConfigurationReconciler {
     }
     if configurationCheck.delayedWarnings.hasPendingReports {
       queue.add(.configurationCheck, after: DelayedWarnings.delay)
+    }
+  }
+
+  /// The warnings about unreadable Services, EndpointSlices and Nodes. They are limited, because the number of objects
+  /// is not.
+  private var unreadableInputWarnings: [ConfigurationWarning] {
+    let kinds: [any AnyInformer] = [informers.services, informers.endpointSlices, informers.nodes]
+    return kinds.flatMap { $0.readFailures.prefix(5) }.compactMap { UnreadableSource($0) }.map {
+      ConfigurationWarning(object: $0.object, reason: .unreadableInput, "\($0.error)")
     }
   }
 

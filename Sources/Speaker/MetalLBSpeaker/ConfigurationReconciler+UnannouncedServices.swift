@@ -3,6 +3,7 @@ import ClusterConfiguration
 import CompactCollections
 import ControllerRuntime
 import KubernetesAPI
+import KubernetesClient
 import Logging
 import MetalLBAPI
 import Timekeeping
@@ -66,7 +67,7 @@ extension ConfigurationReconciler {
     var due = scheduled ?? now + Self.unannouncedReportDelay
     if due <= now {
       due = now + Self.unannouncedReportInterval
-      if let service = informers.services.store[key] {
+      if let service = informers.services.store.lookup(key).ifPresent {
         let subject = reason.concernsOneAddress ? "an address of the Service" : "the Service"
         logger.warning(
           "no node is announcing \(subject)",

@@ -4,6 +4,7 @@ import ConfigurationWatch
 import ControllerRuntime
 import CoreMetrics
 import KubernetesAPI
+import KubernetesClient
 import Logging
 import MetalLBAPI
 import Timekeeping
@@ -30,7 +31,9 @@ actor ConfigurationReconciler: Reconciler {
   nonisolated let queue: WorkQueue<Key>
   nonisolated let core: SpeakerCore
   nonisolated let informers: SpeakerInformers
-  /// Opens once a configuration with all BGP objects has been submitted to the core.
+  /// Opens once the core has a configuration for which no list is outstanding. Parts of it may be unreadable.
+  nonisolated let settled = Latch()
+  /// Opens once the core has a configuration from which nothing is missing because it could not be read.
   nonisolated let completed = Latch()
   let options: SpeakerOptions
   let configuration: ConfigurationTracker
@@ -55,7 +58,7 @@ actor ConfigurationReconciler: Reconciler {
     let backend = ConfigurationSources.Backend(nil, bgpType: options.bgpType.rawValue)
     configuration = ConfigurationTracker(time: manager.time) {
       informers.configuration.sources(
-        nodes: informers.nodes.store.values.map(\.metadata.labels), backend: backend)
+        nodes: informers.allNodes.map(\.metadata.labels), backend: backend)
     }
     core.configurationChecks.subscribe { [queue] in queue.add(.configurationCheck) }
     core.serviceChanges.subscribe { [self] in scheduleDeferredChecks(for: $0) }
@@ -74,9 +77,9 @@ actor ConfigurationReconciler: Reconciler {
       },
       Watch(waitForSync: informers.waitForSync) { [informers] enqueue in
         informers.configuration.onChange { enqueue(.configuration) }
-        for informer in informers.configuration.bgpInformers {
-          informer.onSync { enqueue(.configuration) }
-        }
+        informers.nodes.onReadabilityChange { enqueue(.configuration) }
+        informers.services.onReadabilityChange { enqueue(.configurationCheck) }
+        informers.endpointSlices.onReadabilityChange { enqueue(.configurationCheck) }
       },
     ]
   }
@@ -92,7 +95,7 @@ actor ConfigurationReconciler: Reconciler {
         queue.add(.allDeferredChecks, after: Self.deferredCheckDelay, priority: -1)
       }
     case .allDeferredChecks:
-      for service in informers.services.store.keys {
+      for service in informers.readableServices {
         scheduleDeferredChecks(for: service, after: .zero)
       }
     }
@@ -109,6 +112,7 @@ actor ConfigurationReconciler: Reconciler {
   /// Reloads the configuration and reports its problems. The informers must have completed their initial sync.
   func loadConfiguration() {
     metrics.reconcileCounter.increment()
+    let ownNode = informers.nodes.store.lookup(name: options.nodeName)
     let labels = informers.node(named: options.nodeName)?.metadata.labels
     let awaitedKinds = informers.configuration.awaitedKinds
     let update = configuration.update(for: .speaker(nodeLabels: labels ?? [:]))
@@ -134,11 +138,26 @@ actor ConfigurationReconciler: Reconciler {
     if update.hasPendingReports { queue.add(.configuration, after: DelayedProblems.delay) }
     core.submit(.configuration(assessment.configuration))
     if awaitedKinds.isEmpty {
-      completed.open()
+      // The Node's labels select the peers.
+      let isNodeKnown = ownNode.isAbsent || ownNode.ifPresent != nil
+      if isNodeKnown, !assessment.problems.contains(where: \.hidesConfiguration) {
+        completed.open()
+      }
+      settled.open()
     } else {
       logger.warning(
         "part of the BGP configuration has not been read yet; continuing without it",
         metadata: ["kinds": "\(awaitedKinds.map(\.kind).sorted())"])
     }
+  }
+}
+
+extension ConfigurationProblem {
+  /// Whether the previous speaker may have announced something that is missing because this one cannot read it.
+  fileprivate var hidesConfiguration: Bool {
+    // These kinds matter only to the objects that refer to them, which then have a problem of their own.
+    let referencedKinds = [BFDProfile.resource.kind, Community.resource.kind]
+    let isReferencedKind = referencedKinds.contains { $0 == object.reference.kind }
+    return error.reason == .unreadable && consequence == .excluded && !isReferencedKind
   }
 }

@@ -3,6 +3,7 @@ import BGP
 import ControllerRuntime
 import CoreMetrics
 import KubernetesAPI
+import KubernetesClient
 import Logging
 import NetworkAddresses
 import Timekeeping
@@ -16,6 +17,8 @@ actor CoreReconciler: Reconciler {
   enum Key: Hashable, Sendable {
     case service(NamespacedName)
     case nodes, speakerPods, members, timer
+    /// What the speaker can read of the Services or their EndpointSlices has changed.
+    case serviceReadability, endpointReadability
     /// Handle the inputs that were passed to ``SpeakerCore/submit(_:)``.
     case submittedInputs
     case proxyStatus(KubeProxySyncStatus.Request)
@@ -44,7 +47,9 @@ actor CoreReconciler: Reconciler {
   private var members: [String: GossipMember] = [:]
   private var loggedMembers: Set<String>?
   private var hasInitialRoutes = false
-  private var isConfigurationComplete = false
+  private var acceptsPartialConfiguration = false
+  /// The Services that keep their previous endpoints because of an undecodable EndpointSlice.
+  private var servicesWithAssumedEndpoints: Set<NamespacedName> = []
 
   init(
     manager: Manager, core: SpeakerCore, informers: SpeakerInformers, gossip: SpeakerGossip,
@@ -74,11 +79,11 @@ actor CoreReconciler: Reconciler {
     handleSubmittedInputs()
     // Until the Pods are known, every Node counts as having a speaker.
     updateSpeakerPods()
-    handle(.nodes(informers.nodes.store.values))
+    handle(.nodes(informers.allNodes))
     updateMembers()
-    for name in informers.services.store.keys {
+    for name in informers.readableServices {
       metrics.reconcileCounter.increment()
-      handle(informers.input(for: name))
+      handle(input(for: name))
     }
     core.loaded.open()
     perform([.nodesChanged(affectsCandidates: true)])
@@ -91,19 +96,36 @@ actor CoreReconciler: Reconciler {
     core.started.open()
   }
 
-  /// Records that the submitted configuration includes all BGP objects. Until then, the initial routes do not count as
+  /// Records that the submitted configuration is complete. Until then, the initial routes do not count as
   /// complete, so that FRR and the routers keep the routes of the previous speaker.
   func completeConfiguration() {
     handleSubmittedInputs()
-    isConfigurationComplete = true
-    if hasInitialRoutes { bgp?.completeInitialRoutes() }
+    core.configurationComplete.open()
+    layer2.statusWriter.scheduleExistingObjects()
+    releaseInitialRoutes()
+  }
+
+  /// Records that the submitted configuration includes everything that is readable, so that waiting will not add to it.
+  func acceptPartialConfiguration() {
+    handleSubmittedInputs()
+    acceptsPartialConfiguration = true
+    releaseInitialRoutes()
+  }
+
+  private func releaseInitialRoutes() {
+    guard hasInitialRoutes else { return }
+    if core.configurationComplete.isOpen {
+      bgp?.completeInitialRoutes()
+    } else if acceptsPartialConfiguration {
+      bgp?.acceptPartialRoutes()
+    }
   }
 
   private func subscribe() {
     informers.services.onFutureChange { [queue] in queue.add(.service($0.key)) }
     informers.endpointSlices.onFutureChange { [queue, informers] change in
       for case let key? in [change.old?.service, change.new?.service]
-      where informers.services.store[key] != nil {
+      where informers.services.store.lookup(key).ifPresent != nil {
         queue.add(.service(key))
       }
     }
@@ -112,6 +134,9 @@ actor CoreReconciler: Reconciler {
       guard change.old.map({ NodeState($0) }) != change.new.map({ NodeState($0) }) else { return }
       queue.add(.nodes, priority: Self.urgent)
     }
+    informers.services.onReadabilityChange { [queue] in queue.add(.serviceReadability) }
+    informers.endpointSlices.onReadabilityChange { [queue] in queue.add(.endpointReadability) }
+    informers.nodes.onReadabilityChange { [queue] in queue.add(.nodes, priority: Self.urgent) }
     informers.speakerPods?.onChange { [queue] in queue.add(.speakerPods, priority: Self.urgent) }
     gossip.onChange { [queue] in queue.add(.members, priority: Self.urgent) }
   }
@@ -120,12 +145,19 @@ actor CoreReconciler: Reconciler {
     metrics.reconcileCounter.increment()
     switch key {
     case .service(let name): updateService(name)
-    case .nodes: handle(.nodes(informers.nodes.store.values))
+    case .nodes: handle(.nodes(informers.allNodes))
     case .speakerPods:
       updateSpeakerPods()
       // Without permission to read Pods, this speaker cannot find the other speakers.
       updateMembers()
     case .members: updateMembers()
+    case .serviceReadability:
+      // An unknown Service can turn out to be deleted.
+      layer2.statusWriter.scheduleExistingObjects()
+      bgp?.serviceStatusWriter.scheduleExistingObjects()
+    case .endpointReadability:
+      let assumed = exchange(&servicesWithAssumedEndpoints, with: [])
+      for name in assumed.union(informers.servicesWithUnknownEndpoints) { updateService(name) }
     case .timer: handle(.timer)
     case .submittedInputs: handleSubmittedInputs()
     case .proxyStatus(let request):
@@ -135,10 +167,20 @@ actor CoreReconciler: Reconciler {
     return .done
   }
 
+  /// Returns the current state of a Service as an input for the state machine.
+  private func input(for key: NamespacedName) -> SpeakerCore.Input {
+    let endpoints = informers.endpoints(of: key) {
+      servicesWithAssumedEndpoints.insert(key)
+      return core.snapshot(of: key).endpoints
+    }
+    // The store keeps the last valid version, so a Service that the state machine has is either present or deleted.
+    return .service(key, informers.services.store.lookup(key).ifPresent?.info, endpoints)
+  }
+
   private func updateService(_ name: NamespacedName) {
     // Another Service of a shared address can lose or gain its announcers without any change on this node.
     let before = core.read { $0.servicesRanked(with: name) }
-    handle(informers.input(for: name))
+    handle(input(for: name))
     for key in Set([name] + before + core.read { $0.servicesRanked(with: name) }) {
       core.serviceChanges.send(key)
     }
@@ -182,7 +224,7 @@ actor CoreReconciler: Reconciler {
       bgp?.backend.setRoutes(routes, of: RouteSource(service))
     case .completeInitialRoutes:
       hasInitialRoutes = true
-      if isConfigurationComplete { bgp?.completeInitialRoutes() }
+      releaseInitialRoutes()
     case .publish(let metadata): gossip.setMetadata(metadata)
     case .setFailureDetection(let detection): gossip.setFailureDetection(detection)
     case .readProxyStatus(let request): queue.add(.proxyStatus(request), priority: Self.urgent)

@@ -52,7 +52,7 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
     while true {
       policy.withLock { [total] selection in
         // Read the store while holding the lock, so that a concurrently added Service is not missed.
-        let names = services.store.snapshot.values.lazy.filter(\.needsEndpoints).map(
+        let names = services.store.snapshot().partial.values.lazy.filter(\.needsEndpoints).map(
           \.metadata.name)
         var next = selection ?? EndpointSliceWatchPolicy()
         if next.reevaluate(Set(names), sliceCount: total, now: time.now) { apply(next.scope) }

@@ -76,9 +76,9 @@ actor NodeStateReconciler: Reconciler {
         core.nodeChanges.subscribe { _ in failures.forEach(enqueue) }
         // Reconcile whenever the `ConfigurationState` changes, because it may be created late or still contain the
         // previous speaker's status.
-        informers.configurationStates.onChange { _ in
-          (failures + [.configurationStatus, .nodeAddresses, .bgpSessions, .query]).forEach(enqueue)
-        }
+        let keys = failures + [.configurationStatus, .nodeAddresses, .bgpSessions, .query]
+        informers.configurationStates.onChange { _ in keys.forEach(enqueue) }
+        informers.configurationStates.onReadabilityChange { keys.forEach(enqueue) }
       },
     ]
   }
@@ -100,9 +100,9 @@ actor NodeStateReconciler: Reconciler {
     return .done
   }
 
-  /// This speaker's `ConfigurationState`, or nil if it does not exist.
+  /// This speaker's `ConfigurationState`, or nil if it does not exist or cannot be read.
   private var configurationState: ConfigurationState? {
-    informers.configurationStates.store[options.configurationStateName]
+    informers.configurationStates.store.lookup(options.configurationStateName).ifPresent
   }
 
   /// Writes the state of the BGP sessions, which `metallb status` reads instead of querying every speaker.
@@ -118,7 +118,7 @@ actor NodeStateReconciler: Reconciler {
       _ = try await client.patch(
         ConfigurationState.resource, configurationState.metadata.name, namespace: options.namespace,
         .merge(["metadata": ["annotations": [key: value]]]))
-    } catch let error as KubernetesError where error.isNotFound {
+    } catch let error as KubernetesError where error.isObjectNotFound {
       // `ConfigurationStateWriter` recreates a missing object.
     }
   }
@@ -137,7 +137,7 @@ actor NodeStateReconciler: Reconciler {
       try await patchExtensions(
         ["deadNodes": nodes.isEmpty ? .null : .strings(nodes)],
         using: client.withTimeout(Self.reportTimeout))
-    } catch let error as KubernetesError where error.isNotFound {
+    } catch let error as KubernetesError where error.isObjectNotFound {
       return
     } catch {
       // Retry soon, regardless of the key's backoff.
@@ -162,7 +162,7 @@ actor NodeStateReconciler: Reconciler {
     do {
       try await patchExtensions(
         ["nodeAddresses": .strings(addresses), "nodeSubnets": .strings(subnets)], using: client)
-    } catch let error as KubernetesError where error.isNotFound {
+    } catch let error as KubernetesError where error.isObjectNotFound {
       // `ConfigurationStateWriter` recreates a missing object.
     }
   }

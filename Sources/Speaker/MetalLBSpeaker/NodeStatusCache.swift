@@ -39,9 +39,9 @@ struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
     ) { $0.metadata.shareStorage() }
   }
 
-  /// Returns the cached objects for a subject.
+  /// Returns the readable objects for a subject.
   func objects(for subject: Object.Subject) -> [Object] {
-    informer.store.values(index: Self.subjectIndex, key: "\(subject)")
+    informer.store.list(index: Self.subjectIndex, key: "\(subject)").partial
   }
 
   /// Returns the other nodes that have an object for a subject, newest object first.

@@ -205,6 +205,14 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     wakeWorkers(for: .immediate, count: workerCount)
   }
 
+  /// Queues an update for each subject for which this node has an object. Call this when what was unknown may have become
+  /// known.
+  func scheduleExistingObjects() {
+    for object in cache.informer.store.list().partial where object.belongs(to: cache.node) {
+      if let subject = object.subject { schedule(subject) }
+    }
+  }
+
   private func wakeWorkers(
     for priority: WritePriority, count: Int = StatusReconciler.workersPerPriority
   ) {
@@ -285,10 +293,10 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   func reconcile(
     _ subject: Object.Subject, source: any NodeStatusSource<Object>
   ) async throws -> ReconcileResult {
-    let isCRDMissing = cache.informer.unavailableError?.isNotFound == true
-    if isCRDMissing {
-      return source.desiredStatus(of: subject) == .absent
-        ? .done : .requeue(after: Self.recheckInterval)
+    let availability = cache.informer.store.availability
+    if availability == .notInstalled || availability.rejection?.isNotFound == true {
+      let isDone = source.desiredStatus(of: subject) == .absent && objects(for: subject).own.isEmpty
+      return isDone ? .done : .requeue(after: Self.recheckInterval)
     }
     defer { if permission.isDeniedPersistently { recordAccess(false, source: source) } }
     return try await permission.run {
@@ -382,7 +390,9 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       ownerReferences: owner.map { [$0] } ?? [])
     let object = try await client.create(Object(metadata: metadata, status: nil))
     let key = object.namespacedName
-    state.withLock { $0.pendingWrites.add(key, created: object, cached: cache.informer.store[key]) }
+    state.withLock {
+      $0.pendingWrites.add(key, created: object, cached: cache.informer.store.lookup(key).ifPresent)
+    }
     return object
   }
 
@@ -403,7 +413,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       return written
     } catch {
       state.withLock { _ = $0.pendingWrites.recordFailedWrite(of: key) }
-      if let apiError = error as? KubernetesError, apiError.isNotFound || apiError.isConflict {
+      if let apiError = error as? KubernetesError, apiError.isObjectNotFound || apiError.isConflict
+      {
         return nil
       }
       throw error
@@ -419,7 +430,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     } catch {
       state.withLock { _ = $0.pendingWrites.recordFailedWrite(of: key) }
       // Ignore the error if another client has already deleted or replaced the object.
-      if let apiError = error as? KubernetesError, apiError.isNotFound || apiError.isConflict {
+      if let apiError = error as? KubernetesError, apiError.isObjectNotFound || apiError.isConflict
+      {
         return
       }
       throw error

@@ -1,5 +1,6 @@
 import Announcement
 import ClusterConfiguration
+import CompactCollections
 import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
@@ -74,7 +75,8 @@ struct SpeakerInformers: Sendable {
     nodes = Informer(client: client, listPolicy: compressed, time: time, logger: logger) {
       $0.dropUnusedFields(isLocal: $0.metadata.name == options.nodeName)
     }
-    nodes.onChange { [store = nodes.store] _ in counts.nodes.store(store.count, ordering: .relaxed)
+    nodes.onChange { [store = nodes.store] _ in
+      counts.nodes.store(store.snapshot().partial.count, ordering: .relaxed)
     }
     // With gossip, Pods are needed only to find peer addresses, so the polling interval matches upstream's.
     // Without gossip, Pods and Nodes determine which speakers are alive.
@@ -130,13 +132,35 @@ private final class ObjectCounts: Sendable {
 }
 
 extension SpeakerInformers {
-  func node(named name: String) -> Node? { nodes.store[NamespacedName(namespace: "", name: name)] }
+  func node(named name: String) -> Node? { nodes.store.nodeOrStandIn(named: name) }
 
-  /// Returns the current state of a Service as an input for the state machine.
-  func input(for key: NamespacedName) -> SpeakerStateMachine.Input {
-    let slices = endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")
-    return .service(
-      key, services.store[key]?.info, UsableEndpoints(merging: slices.map(\.endpoints)))
+  /// All Nodes, with stand-ins for those that have never been decodable.
+  var allNodes: [Node] {
+    nodes.store.list().partial + nodes.store.unknownObjects.compactMap(Node.init(standingInFor:))
+  }
+
+  /// The Services that have been decodable. A speaker has nothing to announce for the others.
+  var readableServices: [NamespacedName] { services.store.keys().partial }
+
+  /// The Services with an EndpointSlice that has never been decodable.
+  var servicesWithUnknownEndpoints: Set<NamespacedName> {
+    Set(
+      endpointSlices.store.unknownObjects.compactMap { slice in
+        slice.metadata.labels[EndpointSlice.serviceNameLabel].map {
+          NamespacedName(namespace: slice.key.namespace, name: $0)
+        }
+      })
+  }
+
+  /// Returns the endpoints of a Service. If only an undecodable EndpointSlice can have any, the Service keeps the
+  /// `previous` ones, so that it is not withdrawn.
+  func endpoints(of key: NamespacedName, previous: () -> UsableEndpoints) -> UsableEndpoints {
+    let slices = endpointSlices.store.list(index: Self.serviceIndex, key: "\(key)").partial
+    let readable = UsableEndpoints(merging: slices.map(\.endpoints))
+    guard !readable.hasAny, servicesWithUnknownEndpoints.contains(key) else { return readable }
+    var assumed = previous()
+    assumed.hasAny = true
+    return assumed
   }
 }
 

@@ -12,7 +12,7 @@ final class SpeakerPodTracker: ServiceLifecycle.Service {
   private struct State {
     /// The result of the last list request, or nil while the Pods are being watched.
     var polledPods: [Pod]?
-    /// Whether RBAC forbids both watching and listing Pods.
+    /// Whether RBAC forbids both watching and listing Pods, and no earlier list is available.
     var isForbidden = false
   }
 
@@ -46,10 +46,16 @@ final class SpeakerPodTracker: ServiceLifecycle.Service {
     ) { $0.dropUnusedFields() }
   }
 
-  /// All speaker Pods, or nil if the speaker is not permitted to read them.
+  /// The last known speaker Pods, or nil if the speaker has never been permitted to read them.
   var all: [Pod]? {
-    guard informer.unavailableError != nil else { return informer.store.values }
-    return state.withLock { $0.isForbidden ? nil : $0.polledPods ?? informer.store.values }
+    guard !isWatching else { return watchedPods }
+    return state.withLock { $0.isForbidden ? nil : $0.polledPods ?? watchedPods }
+  }
+
+  private var isWatching: Bool { informer.store.availability == .listed }
+
+  private var watchedPods: [Pod] {
+    informer.store.list().partial + informer.store.unknownObjects.map(Pod.init(standingInFor:))
   }
 
   /// Whether the initial list of Pods has been loaded into ``all``.
@@ -58,6 +64,7 @@ final class SpeakerPodTracker: ServiceLifecycle.Service {
   /// Registers a handler that is called after each watch event and each poll.
   func onChange(_ handler: @escaping @Sendable () -> Void) {
     informer.onChange { _ in handler() }
+    informer.onReadabilityChange(handler)
     pollEvents.subscribe { handler() }
   }
 
@@ -85,14 +92,12 @@ final class SpeakerPodTracker: ServiceLifecycle.Service {
     try await informer.waitForSync()
     var failures = 0
     while true {
-      if informer.unavailableError == nil {
+      if isWatching {
         state.withLock { ($0.polledPods, $0.isForbidden) = (nil, false) }
         initialSyncLatch.open()
       } else {
         do {
-          let pods = try await client.list(
-            Pod.self, namespace: namespace, options: ListOptions(labelSelector: labelSelector)
-          ).items
+          let pods = try await listPods()
           failures = 0
           publishPollResult(pods)
         } catch let error as KubernetesError {
@@ -105,8 +110,19 @@ final class SpeakerPodTracker: ServiceLifecycle.Service {
     }
   }
 
+  private func listPods() async throws -> [Pod] {
+    let options = ListOptions(labelSelector: labelSelector)
+    let list = try await client.listSeparately(Pod.self, namespace: namespace, options: options)
+    return list.objects + list.undecodable.map(Pod.init(standingInFor:))
+  }
+
+  /// - Parameter pods: The Pods, or nil if the request was forbidden. In that case, the last known Pods stay in use,
+  ///   because a speaker without Pods ignores gossip and may move addresses.
   private func publishPollResult(_ pods: [Pod]?) {
-    state.withLock { ($0.polledPods, $0.isForbidden) = (pods, pods == nil) }
+    state.withLock { state in
+      state.polledPods = pods ?? state.polledPods
+      state.isForbidden = state.polledPods == nil && watchedPods.isEmpty
+    }
     initialSyncLatch.open()
     pollEvents.send(())
   }

@@ -207,7 +207,7 @@ class APIHandler(http.server.BaseHTTPRequestHandler):
         certificate = self.server.tls and self.request.getpeercert()
         headers = sorted(f"{name.lower()}: {value}" for name, value in self.headers.items())
         identity = [header for header in headers if header.startswith(("authorization", "impersonate"))]
-        url = self.headers["Host"] + re.split("/api|/version", self.path)[0]
+        url = self.headers["Host"] + re.split("/api|/version|/readyz", self.path)[0]
         self.server.record("requests", {"url": url, "subject": certificate and certificate["subject"], "headers": identity})
         is_rejected = authorization == "Bearer rejected"
         if not is_rejected and (match := re.search(r"/namespaces/(\w+)/\w+/web", self.path)):

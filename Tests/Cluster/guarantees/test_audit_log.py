@@ -15,6 +15,7 @@ from guarantees import permissions
 from harness import NAMESPACE
 from harness.api import API_ERRORS, metallb_object, new_object, owned_by, plural
 from harness.commands import CommandError, run
+from harness.control_plane import container_command
 from harness.network import on
 from harness.waiting import wait_until, wait_until_empty
 
@@ -93,19 +94,10 @@ class Cluster:
         on(host, "ip link add cilium_host type bridge")
         self.plane.create_pod(name, NODE, address, workload=workload)
 
-        fields = dict(name=name, namespace=NAMESPACE, nodeName=NODE, serviceAccountName=account, hostIP=address, podIP=address)
-        env = {"KUBECONFIG": self.plane.write_kubeconfig(name, account, pod=name)}
-        for variable in container["env"]:
-            field = variable.get("valueFrom", {}).get("fieldRef")
-            env[variable["name"]] = fields[field["fieldPath"].split(".")[1]] if field else variable.get("value", "")
-        # There are no volumes.
-        env |= {"METALLB_NAMESPACE": NAMESPACE, "METALLB_ML_SECRET_KEY_PATH": "gossip"}
-        arguments = [argument for argument in container["args"] if not argument.startswith("--metrics-cert-dir")]
-        command = container["command"][0].lstrip("/").replace("manager", "operator")
+        command, env = container_command(workload, name, NODE, address)
+        env["KUBECONFIG"] = self.plane.write_kubeconfig(name, account, pod=name)
         port = next(port["containerPort"] for port in container["ports"] if port["name"] == "metricshttps")
-        self.pods.append(
-            Pod(name, address, port, self.plane.start(name, ["metallb", command, *arguments], env | variables, host))
-        )
+        self.pods.append(Pod(name, address, port, self.plane.start(name, command, env | variables, host)))
         self.retry(self.plane.mark_rolled_out, kind, workload_name)
         return self.pods[-1]
 

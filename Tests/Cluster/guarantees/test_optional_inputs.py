@@ -1,7 +1,6 @@
 """Starts every component with all of its optional inputs broken, and then repairs them without a restart."""
 
 import contextlib
-import json
 import select
 import shutil
 import socket
@@ -17,6 +16,7 @@ from harness.control_plane import gossip_environment
 from harness.frr import FRR
 from harness.network import arp_responders, on
 from harness.waiting import wait_until
+from harness.webhooks import review_update
 
 ROUTER = "198.18.0.1"
 SECURED_ROUTER = "198.18.0.100"
@@ -39,6 +39,7 @@ OPTIONAL_RESOURCES = {
 }
 SPEAKERS = ["native", "frr-k8s"]
 HOSTS = {name: f"198.18.0.{number}" for number, name in enumerate(OPTIONAL_RESOURCES, 2)}
+WEBHOOKS = HOSTS["webhooks"]
 API_FAULTS = {
     "missing": {"action": "reject", "value": 404},
     "forbidden": {"action": "reject", "value": 403},
@@ -159,20 +160,10 @@ def is_ready(host):
     return responds(host, "http://127.0.0.1:17472/readyz")
 
 
-def review_update(item):
-    """Returns the webhook server's response. Like the API server, waits for ten seconds."""
-    group, version = item["apiVersion"].split("/")
-    request = item["metadata"] | {"uid": "1", "operation": "UPDATE", "object": item, "oldObject": item | {"spec": None}}
-    request["kind"] = {"group": group, "version": version, "kind": item["kind"]}
-    review = json.dumps({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "request": request})
-    url = f"https://{HOSTS['webhooks']}:9443/validate-metallb-io-{version}-{item['kind'].lower()}"
-    return json.loads(run(["curl", "-sSfk", "-m", 10, "--json", review, url]))["response"]
-
-
 def request_count(proxy, item):
     """Returns the number of API requests with which the webhook server admits an update."""
     proxy.requests["webhooks"].clear()
-    assert review_update(item)["allowed"]
+    assert review_update(WEBHOOKS, item)["allowed"]
     return sum("watch=" not in line for line in proxy.requests["webhooks"])
 
 
@@ -198,8 +189,10 @@ def test_services_are_announced_without_any_optional_input(control_plane, fault)
             cluster.start()
             expect(lambda: responds("sidecar", "https://127.0.0.1:9120/livez"), "FRR's liveness probe succeeds")
             expect(lambda: is_ready("webhooks"), "the webhook server is ready")
-            assert review_update(POOL_CHANGE)["allowed"]
-            assert "overlaps" in str(review_update(metallb_object("IPAddressPool", "other", addresses=[f"{ADDRESS}/31"])))
+            assert review_update(WEBHOOKS, POOL_CHANGE)["allowed"]
+            assert "overlaps" in str(
+                review_update(WEBHOOKS, metallb_object("IPAddressPool", "other", addresses=[f"{ADDRESS}/31"]))
+            )
             expect(lambda: control_plane.mark_rolled_out("Deployment", "controller"), "the operator deploys the controller")
             expect(lambda: api.find("DaemonSet", "speaker", NAMESPACE), "the operator deploys the speakers")
             expect(lambda: ingress_addresses(api.get("Service", "web")) == [ADDRESS], "the Service has its address")
@@ -223,6 +216,6 @@ def test_services_are_announced_without_any_optional_input(control_plane, fault)
     for kind in "BGPSessionState", "FRRConfiguration":
         expect(lambda: SECURED_ROUTER in str(api.list(kind)), f"a {kind} has the peer with a password")
     assert select.select([secured_router], [], [], 0)[0] == [], "a peer connected without its password"
-    expect(lambda: "default/web" in str(review_update(POOL_CHANGE)), "the webhook warns about the Service")
+    expect(lambda: "default/web" in str(review_update(WEBHOOKS, POOL_CHANGE)), "the webhook warns about the Service")
     for item in POOL_CHANGE, *CONFIGURATION:
         expect(lambda: request_count(cluster.proxy, item) <= 5, f"updating a {item['kind']} takes at most five requests")

@@ -56,6 +56,22 @@ def gossip_environment(address: str) -> dict[str, Argument]:
     return {f"METALLB_ML_{name}": value for name, value in variables.items()}
 
 
+def container_command(workload: JSONObject, pod: str, node: str, address: str) -> tuple[list[str], dict[str, str]]:
+    """Returns the command and the environment with which `ControlPlane.start` runs the first container of a workload."""
+    spec = workload["spec"]["template"]["spec"]
+    container = spec["containers"][0]
+    account = spec["serviceAccountName"]
+    fields = dict(name=pod, namespace=NAMESPACE, nodeName=node, serviceAccountName=account, hostIP=address, podIP=address)
+    env = {}
+    for variable in container["env"]:
+        field = variable.get("valueFrom", {}).get("fieldRef")
+        env[variable["name"]] = fields[field["fieldPath"].split(".")[1]] if field else variable.get("value", "")
+    # There are no volumes.
+    env |= {"METALLB_NAMESPACE": NAMESPACE, "METALLB_ML_SECRET_KEY_PATH": "gossip"}
+    arguments = [argument for argument in container["args"] if not argument.startswith("--metrics-cert-dir")]
+    return ["metallb", container["command"][0].lstrip("/").replace("manager", "operator"), *arguments], env
+
+
 class ControlPlane(contextlib.ExitStack):
     """etcd and a dual-stack API server with RBAC. Closing it kills every process that it has started.
 

@@ -34,17 +34,21 @@ import Testing
   }
 
   /// The distinction matters because granting a role helps only with forbidden kinds.
-  @Test func `Forbidden, failed and unserved kinds are distinguished`() async throws {
+  @Test func `Forbidden kinds, failed requests and absent objects are distinguished`() async throws
+  {
     func status(_ message: String) throws -> APIStatus {
       try JSONValue.object(["kind": "Status", "message": .string(message)]).decode(APIStatus.self)
     }
     let denied = try status(#"admission webhook "policy" denied the request: no"#)
+    let missing = try JSONValue.object(["details": ["name": "config"]]).decode(APIStatus.self)
     let failures: [(ResourceKind, KubernetesError)] = [
       (Node.resource, KubernetesError(.forbidden)), (Pod.resource, Self.timeoutError),
       (Service.resource, KubernetesError(.serverError, code: 502)),
       (Event.resource, KubernetesError(.tooManyRequests, detail: "slow down")),
       (Namespace.resource, KubernetesError(.forbidden, status: denied)),
-      (ConfigMap.resource, KubernetesError(.notFound)),
+      (ConfigMap.resource, KubernetesError(.notFound, status: missing)),
+      // Discovery is unreachable, so it cannot confirm that the kind is missing.
+      (Lease.resource, KubernetesError(.notFound, code: 404)),
     ]
     for (kind, error) in failures {
       #expect(try await !readSucceeds(kind, injecting: error))
@@ -54,10 +58,11 @@ import Testing
       reader.readIssues.failedRequests == [
         "pods: no answer within 5 s", "services: HTTP status 502", "events: slow down",
         #"namespaces: admission webhook "policy" denied the request: no"#,
+        "leases: HTTP status 404",
       ])
     #expect(
       Set(reader.failedKinds.keys) == [
-        Pod.resource, Service.resource, Event.resource, Namespace.resource,
+        Pod.resource, Service.resource, Event.resource, Namespace.resource, Lease.resource,
       ])
     #expect(!reader.unreadableKinds.contains(ConfigMap.resource))
   }

@@ -595,13 +595,13 @@ import Timekeeping
       #expect {
         try status.explanation(ofPool: "gold", style: .plain, commands: inspector.commands)
       } throws: {
-        "\($0)" == ReadFailure.forbidden.message("pool \"gold\"")
+        "\($0)" == ReadFailureReason.forbidden.message("pool \"gold\"")
       }
       #expect {
         try status.explanation(
           ofNode: fixture.nodeNames[0], style: .plain, commands: inspector.commands)
       } throws: {
-        "\($0)" == ReadFailure.forbidden.message("node \"\(fixture.nodeNames[0])\"")
+        "\($0)" == ReadFailureReason.forbidden.message("node \"\(fixture.nodeNames[0])\"")
       }
       let address = try #require(IPAddress("192.0.2.9"))
       #expect(
@@ -627,7 +627,7 @@ import Timekeeping
         + explanation.readIssues.text(commands: fixture.inspector().commands)
       let probe = explanation.service.checks.first { $0.step == .neighborResolution }
       #expect(probe?.reason == .speakerUnresponsive, "\(text)")
-      #expect(!text.contains(ReadFailure.forbidden.text), "\(text)")
+      #expect(!text.contains(ReadFailureReason.forbidden.text), "\(text)")
       #expect(!text.contains("rolebinding"), "\(text)")
       #expect(text.contains(ProbeReport.QueryFailure.undelivered("").text), "\(text)")
       let status = try await fixture.inspector().status(queriesSpeakers: true)

@@ -350,11 +350,11 @@ import Testing
       if missing == Pod.resource { cluster.pods = nil }
       let explanation = ServiceExplanation(shop.serviceObjects, in: cluster)
       #expect(explanation.result == .unclear, "\(explanation.text())")
-      #expect(explanation.text().contains(ReadFailure.forbidden.text))
+      #expect(explanation.text().contains(ReadFailureReason.forbidden.text))
       cluster.failedKinds = [missing: "overloaded"]
       let text = ServiceExplanation(shop.serviceObjects, in: cluster).text()
       #expect(text.contains("overloaded"), "\(text)")
-      #expect(!text.contains(ReadFailure.forbidden.text), "\(text)")
+      #expect(!text.contains(ReadFailureReason.forbidden.text), "\(text)")
     }
   }
 

@@ -174,7 +174,7 @@ import Testing
     var testDescription: String { expectedErrorField ?? "valid" }
 
     static func entry(
-      _ length: Int32? = nil, v6: Int32? = nil, localPref: UInt32? = nil,
+      _ length: Int? = nil, v6: Int? = nil, localPref: UInt32? = nil,
       communities: [String]? = nil
     ) -> AddressPool.BGPAdvertisement {
       var entry = AddressPool.BGPAdvertisement()

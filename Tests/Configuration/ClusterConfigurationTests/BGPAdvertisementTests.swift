@@ -198,11 +198,11 @@ struct BGPAdvertisementTests {
   }
 
   @Test(arguments: [
-    ("10.0.0.0/28", Int32(26), false), ("10.0.0.0/28", 28, true), ("10.0.0.0/28", 32, true),
+    ("10.0.0.0/28", Int(26), false), ("10.0.0.0/28", 28, true), ("10.0.0.0/28", 32, true),
     ("10.0.0.0-10.0.1.8", 24, true), ("10.0.0.1-10.0.0.9", 24, false),
   ])
   func `An aggregate may not exceed the largest CIDR block of any pool range`(
-    addresses: String, length: Int32, isAccepted: Bool
+    addresses: String, length: Int, isAccepted: Bool
   ) throws {
     let assessment = assess(
       ConfigurationSources(

@@ -21,18 +21,8 @@ final class FieldProbe {
       return value
     }
     if type == ObjectMeta.self, let value = ObjectMeta() as? Value { return value }
-    if let enumeration = type as? any CaseIterable.Type,
-      let value = enumeration.firstCase as? Value, value is any RawRepresentable<String>
-    {
-      record(path, "string")
-      return value
-    }
     return try Value(from: ProbingDecoder(probe: self, path: path))
   }
-}
-
-extension CaseIterable {
-  fileprivate static var firstCase: Self? { allCases.first }
 }
 
 private struct ProbeKey: CodingKey {

@@ -5,7 +5,7 @@ import KubernetesTesting
 import MetalLBAPI
 import Testing
 
-/// Checks that no Swift type requires more than the schema of its kind.
+/// Checks that no Swift type requires more than the schema of its kind, or rejects an enum value of a later version.
 @Suite struct SchemaDecodingTests {
   typealias Row = CustomResourceDefinitionsTests.Row
 
@@ -84,6 +84,29 @@ import Testing
         }
       }
     }
+  }
+
+  @Test func `Protobuf objects keep the enum values of a later Kubernetes`() throws {
+    func field(_ number: UInt8, _ parts: [UInt8]...) -> [UInt8] {
+      let tag: [UInt8] = number < 16 ? [number << 3 | 2] : [number << 3 | 2, 1]
+      let content = Array(parts.joined())
+      return tag + [UInt8(content.count)] + content
+    }
+    func later(_ numbers: UInt8...) -> [UInt8] {
+      numbers.flatMap { field($0, Array("Later".utf8)) }
+    }
+    func count<Kind: KubernetesResource>(in kind: Kind.Type, _ fields: [UInt8]...) throws -> Int {
+      let bytes = Array("k8s\0".utf8) + field(2, field(1), Array(fields.joined()))
+      return try EncodedObject(parsing: bytes).decode(kind).jsonValue().jsonText.ranges(of: "Later")
+        .count
+    }
+    // The protocol of a port, type, externalTrafficPolicy, ipFamilyPolicy and ipFamilies.
+    #expect(try count(in: Service.self, field(2, field(1, later(2)), later(4, 11, 17, 19))) == 5)
+    // The protocol of a port, and addressType.
+    #expect(try count(in: EndpointSlice.self, field(3, later(2)), later(4)) == 2)
+    // The effect of a taint, the type and the status of a condition, and the type of an address.
+    let status = field(3, field(4, later(1, 2)), field(5, later(1)))
+    #expect(try count(in: Node.self, field(2, field(5, later(3))), status) == 4)
   }
 
   @Test(arguments: configurationRows)

@@ -1,7 +1,10 @@
 import KubernetesAPI
 
-/// Generates the sparsest values that an OpenAPI schema allows.
+/// Generates the sparsest values that an OpenAPI schema allows, and an unknown value for each enum.
 struct SchemaExamples {
+  /// An enum value that a later version has added.
+  static let laterValue: JSONValue = "Later"
+
   /// The schemas that `$ref` can refer to, by name.
   var definitions: JSONValue = [:]
 
@@ -18,7 +21,7 @@ struct SchemaExamples {
     if let alternatives = (schema["allOf"] ?? schema["oneOf"] ?? schema["anyOf"])?.arrayValue {
       return alternatives.flatMap(values)
     }
-    if let allowed = schema["enum"]?.arrayValue { return allowed }
+    if let allowed = schema["enum"]?.arrayValue { return allowed + [Self.laterValue] }
     switch schema["type"]?.stringValue {
     case "boolean": return [true]
     case "integer", "number": return [1]

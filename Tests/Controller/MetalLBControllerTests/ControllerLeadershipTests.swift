@@ -89,6 +89,10 @@ import Timekeeping
         ], verbs: read),
       PolicyRule(apiGroups: ["metallb.io"], resources: ["bgppeers"], verbs: ["get", "list"]),
       PolicyRule(
+        apiGroups: ["metallb.io"],
+        resources: ["configurationstates", "configurationstates/status"],
+        verbs: ["*"]),
+      PolicyRule(
         apiGroups: ["metallb.io"], resources: ["ipaddresspools/status"], verbs: ["update"]),
     ]
     return try await harness.cluster.createAccount("controller", rules)
@@ -184,6 +188,18 @@ import Timekeeping
           IPAddressPool.self, "gold", "the counters are written"
         ) { $0?.status?.assignedIPv4 == 1 }
         try await harness.cluster.eventually(Secret.self, "memberlist") { $0 != nil }
+        let state = try await harness.cluster.eventually(ConfigurationState.self, "controller") {
+          $0?.status?.conditions != nil
+        }
+        #expect(state?.status?.result == .valid)
+        #expect(state?.problems.contains { $0.reason?.hasPrefix("Unreadable") == true } == false)
+        // Neither the forbidden ConfigMaps nor the forbidden AddressPools keep an address alive.
+        _ = try await harness.client.patch(
+          IPAddressPool.self, "gold", namespace: harness.cluster.namespace,
+          .merge(["spec": ["addresses": ["203.0.113.2/31"], "extensions": ["retainFor": "1h"]]]))
+        _ = try await harness.waitForEvent("AddressExpiring", on: "web")
+        try await harness.createService("next")
+        _ = try await harness.waitForEvent("IPAllocated", on: "next")
       }
     }
   }

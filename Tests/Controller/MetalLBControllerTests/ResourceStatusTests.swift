@@ -141,7 +141,8 @@ import Timekeeping
       for informer in informers.customResources.informers { try await informer.waitForSync() }
       try await harness.withController { try await harness.assignAddressesOneByOne() }
       #expect(informers.sources().communities.first?.status?.conditions != nil)
-      #expect(changeCount.withLock { $0 } == Self.rows.count, "only the initial list counts")
+      #expect(
+        changeCount.withLock { $0 } == 2 * Self.rows.count, "one object and one list per kind")
     }
   }
 

@@ -21,7 +21,7 @@ import Testing
       ("DELETE", "api/v1/namespaces/ns/services", "deletecollection ns services"),
       ("PATCH", "api/v1/namespaces/ns/services/status/status", "patch ns services/status"),
       ("PUT", "apis/apps/v1/namespaces/ns/deployments/d/scale", "update ns deployments.apps/scale"),
-      ("GET", "apis/apps/v1", " "), ("GET", "version", " "), ("GET", "", " "),
+      ("GET", "apis/apps/v1", "discover "), ("GET", "version", " "), ("GET", "", " "),
     ])
   func `A request is parsed into its authorization attributes`(
     method: String, target: String, expected: String

@@ -240,6 +240,8 @@ enum ReasonDescriptions {
       "The ConfigMap `config` contains invalid YAML, an unknown key, or a value of the wrong type."
     case .configMapGone:
       "The ConfigMap `config` was deleted, and it had entries that no custom resource replaces."
+    case .unreadable:
+      "MetalLB cannot decode the resource, cannot list its kind, or cannot read something that the resource refers to. While a source of pools is unreadable, Services keep their addresses."
     }
   }
 
@@ -247,6 +249,8 @@ enum ReasonDescriptions {
     switch reason {
     case .unknownPool:
       "An advertisement names a pool that does not exist."
+    case .unreadableInput:
+      "The controller or a speaker cannot read a Service, the record of retained addresses, or another object outside the configuration. An unreadable Service keeps its addresses. Pools with `retainFor` assign no new addresses until the record has been read."
     case .selfAnnouncedPool:
       "An advertisement names an AddressPool or a pool in the ConfigMap. Such a pool is announced according to its own `protocol` field."
     case .unknownPeer:
@@ -283,6 +287,8 @@ enum ReasonDescriptions {
       "A field has no effect with the selected BGP backend."
     case .ignoredField:
       "A field of a BGPPeer has no effect, such as a `passwordSecret.namespace` that is not the MetalLB namespace."
+    case .unknownValue:
+      "A field has a value that only a later version supports. The resource [stays in effect](stability.md#version-skew)."
     case .emptyPassword:
       "The Secret that a BGPPeer refers to has an empty password, so the session does not use TCP MD5 authentication."
     case .portInUse:
@@ -340,6 +346,11 @@ enum ReasonDescriptions {
       (
         .degraded,
         "Installed CRDs come from upstream or from an older version, so the API server drops fields such as `spec.extensions`. [Repair the installation](../installation/cli.md#repair-an-installation)."
+      )
+    case .unreadableInput:
+      (
+        .degraded,
+        "The operator cannot list or decode the `MetalLB` resource, its workloads or AddressPools, and leaves what depends on them unchanged. The message names the permission or the field."
       )
     case .invalidSpec:
       (.degraded, "A field of the MetalLB resource is invalid. The message names the field.")
@@ -467,6 +478,11 @@ enum ReasonDescriptions {
       (
         .platformSupported,
         "A field of the MetalLB resource has no effect, typically because it belongs to another BGP backend."
+      )
+    case .unknownValue:
+      (
+        .platformSupported,
+        "A field of the MetalLB resource has a value that only a later version supports. The resource [stays in effect](stability.md#version-skew)."
       )
     case .hostRulesOff:
       (

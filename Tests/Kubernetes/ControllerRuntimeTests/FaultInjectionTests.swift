@@ -60,7 +60,7 @@ struct FaultInjectionTests {
         for await _ in changes where delivered.withLock({ $0 == expected }) { break }
         #expect(
           Dictionary(
-            uniqueKeysWithValues: informer.store.values.map {
+            uniqueKeysWithValues: informer.store.list().partial.map {
               ($0.metadata.name, $0.data?["n"] ?? "")
             }) == expected)
         group.cancelAll()

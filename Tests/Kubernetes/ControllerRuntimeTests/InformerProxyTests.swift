@@ -63,7 +63,7 @@ import Timekeeping
     } _: { server in
       let informer = makeInformer(server, filter: Self.longFilter)
       try await runUntilSynced(informer) { informer.setFilter(.labels(Self.longFilter + "y")) }
-      #expect(informer.store.count == 1)
+      #expect(informer.store.keys().partial.count == 1)
       #expect(server.requests.count { $0.query("labelSelector") != nil } == 1)
     }
   }
@@ -126,7 +126,9 @@ import Timekeeping
     } _: { server in
       let informer = makeInformer(server)
       try await runUntilSynced(informer)
-      #expect(informer.store.count == 1 && server.requests.count { $0.query("watch") == nil } == 2)
+      #expect(
+        informer.store.keys().partial.count == 1
+          && server.requests.count { $0.query("watch") == nil } == 2)
     }
   }
 }

@@ -97,7 +97,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       informer.setFilter(.fields("spec.type=LoadBalancer"))
       try await withRunningInformer(informer) { _ in
         try await informer.waitForSync()
-        #expect(informer.store.keys.map(\.name) == ["a"])
+        #expect(informer.store.keys().partial.map(\.name) == ["a"])
       }
     }
   }
@@ -118,7 +118,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         listPolicy: policy, logger: noOpLogger)
       try await withRunningInformer(informer) { _ in
         try await isWaiting.wait()
-        #expect(informer.hasSynced && informer.store.count == 1)
+        #expect(informer.hasSynced && informer.store.keys().partial.count == 1)
       }
     }
   }
@@ -135,7 +135,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       try await withRunningInformer(informer) { changes in
         var changes = changes.makeAsyncIterator()
         try await informer.waitForSync()
-        #expect(informer.store.keys.map(\.name) == ["old"])
+        #expect(informer.store.keys().partial.map(\.name) == ["old"])
         #expect(await changes.next()?.key.name == "old")
 
         var new = try await client.create(
@@ -143,7 +143,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let added = await changes.next()
         #expect(added?.old == nil)
         #expect(added?.new?.data == ["k": "1"])
-        #expect(informer.store[new.namespacedName]?.data == ["k": "1"])
+        #expect(informer.store.lookup(new.namespacedName).ifPresent?.data == ["k": "1"])
 
         new.data = ["k": "2"]
         new = try await client.update(new)
@@ -160,7 +160,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         try await client.delete(ConfigMap.self, "old", namespace: cluster.namespace)
         let deleted = await changes.next()
         #expect(deleted?.key.name == "old" && deleted?.new == nil)
-        #expect(informer.store.count == 0)
+        #expect(informer.store.keys().ifComplete == [])
       }
     }
   }
@@ -173,7 +173,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         labelSelector: "app", logger: noOpLogger)
       try await withRunningInformer(informer) { _ in
         try await informer.waitForSync()
-        #expect(informer.store.values.map(\.metadata.labels) == [["app": "x"]])
+        #expect(informer.store.list().partial.map(\.metadata.labels) == [["app": "x"]])
       }
     }
   }
@@ -185,8 +185,93 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         client: cluster.client, kind: kind, isOptional: true, logger: noOpLogger)
       try await withRunningInformer(informer) { _ in
         try await informer.waitForSync()
-        #expect(informer.unavailableError?.isNotFound == true)
-        #expect(informer.store.count == 0)
+        #expect(informer.store.availability == .notInstalled)
+        #expect(informer.store.keys().ifComplete == [])
+      }
+    }
+  }
+
+  @Test(arguments: [
+    (ready: 200, discovery: 200, served: [String](), isMissing: true),
+    (200, 404, [], true), (403, 404, [], true),
+    (200, 200, ["configmaps"], false), (500, 404, [], false), (200, 403, [], false),
+  ])
+  func `a 404 proves absence only if a ready server does not list the kind`(
+    row: (ready: Int, discovery: Int, served: [String], isMissing: Bool)
+  ) async throws {
+    try await ScriptedServer.run { request, response in
+      let resources = JSONValue.array(row.served.map { ["name": .string($0)] })
+      switch request.target {
+      case "/readyz": try await response.send(row.ready, "")
+      case "/api/v1": try await response.send(row.discovery, ["resources": resources])
+      default: try await response.fail(404, reason: "NotFound")
+      }
+    } _: { server in
+      let client = APIClient(configuration: server.configuration)
+      let informer = Informer<ConfigMap>(client: client, isOptional: true, logger: noOpLogger)
+      try await withRunningInformer(informer) { _ in
+        try await informer.waitForSync()
+        #expect(informer.store.lookup(NamespacedName(name: "a")).isAbsent == row.isMissing)
+      }
+      do {
+        _ = try await client.find(ConfigMap.self, "a", namespace: "ns")
+        #expect(row.isMissing)
+      } catch {
+        #expect(!row.isMissing)
+      }
+    }
+  }
+
+  @Test(arguments: [
+    ("[-]kms-providers failed", true), ("[-]poststarthook/crd-informer-synced failed", false),
+  ])
+  func `only the startup checks of a server that is not ready prevent the proof`(
+    check: String, isMissing: Bool
+  ) async throws {
+    try await ScriptedServer.run { request, response in
+      guard request.target == "/readyz" else { return try await response.fail(404) }
+      try await response.sendHead(500)
+      try await response.write("[+]poststarthook/rbac/bootstrap-roles ok\n\(check)\n")
+      try await response.end()
+    } _: { server in
+      let client = APIClient(configuration: server.configuration)
+      #expect(await client.isConfirmedMissing(ConfigMap.resource) == isMissing)
+    }
+  }
+
+  @Test(.faultInjection) func `a forbidden kind that the cluster lacks is not installed`()
+    async throws
+  {
+    try await withTestCluster { cluster in
+      try cluster.inject(.status(403), ["xs"])
+      let kind = ResourceKind(group: "nosuch.example", version: "v1", kind: "X", plural: "xs")
+      let informer = Informer<PartialObject>(
+        client: cluster.client, kind: kind, isOptional: true, logger: noOpLogger)
+      try await withRunningInformer(informer) { _ in
+        try await informer.waitForSync()
+        #expect(informer.store.availability == .notInstalled)
+      }
+    }
+  }
+
+  @Test(.faultInjection) func `an empty list after a 403 proves absence and notifies the handlers`()
+    async throws
+  {
+    try await withTestCluster { cluster in
+      let fault = try cluster.inject(.status(403), ["configmaps"])
+      let informer = Informer<ConfigMap>(
+        client: cluster.client, namespace: cluster.namespace, labelSelector: "app=x",
+        isOptional: true, logger: noOpLogger)
+      let (proofs, continuation) = AsyncStream.makeStream(of: Bool.self)
+      informer.onReadabilityChange { [store = informer.store] in
+        continuation.yield(store.lookup(NamespacedName(name: "a")).isAbsent)
+      }
+      try await withRunningInformer(informer) { _ in
+        var proofs = proofs.makeAsyncIterator()
+        #expect(await proofs.next() == false)
+        #expect(informer.hasSynced && informer.readFailures.count == 1)
+        _ = fault.remove()
+        #expect(await proofs.next() == true)
       }
     }
   }
@@ -204,7 +289,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         _ = try await cluster.client.create(makeConfigMap("a", in: cluster, labels: ["app": "x"]))
         var changes = changes.makeAsyncIterator()
         #expect(await changes.next()?.key.name == "a")
-        #expect(informer.unavailableError == nil)
+        #expect(informer.store.availability == .listed)
       }
     }
   }
@@ -215,7 +300,8 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   ) async throws {
     let (levels, continuation) = AsyncStream.makeStream(of: Logger.Level.self)
     let logger = Logger(label: "test") { _ in UnavailableKindLogHandler(levels: continuation) }
-    try await ScriptedServer.run { _, response in
+    try await ScriptedServer.run { request, response in
+      if request.target == "/readyz" { return try await response.send(200, "ok") }
       try await response.fail(404, reason: "NotFound")
     } _: { server in
       let informer = Informer<PartialObject>(
@@ -242,7 +328,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
 
     func log(event: LogEvent) {
-      if "\(event.message)".contains("cannot read the resource type") { levels.yield(event.level) }
+      if "\(event.message)".contains("retrying periodically") { levels.yield(event.level) }
     }
   }
 
@@ -339,9 +425,10 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         client: APIClient(configuration: server.configuration), logger: noOpLogger)
       try await withRunningInformer(informer) { changes in
         for await change in changes where change.key.name == "z" { break }
-        #expect(Set(informer.store.keys.map(\.name)) == ["a", "bad", "z"])
-        let bad = informer.store[NamespacedName(name: "bad")]
+        #expect(Set(informer.store.keys().partial.map(\.name)) == ["a", "bad", "z"])
+        let bad = informer.store.lookup(NamespacedName(name: "bad")).ifPresent
         #expect(bad?.metadata.resourceVersion == "1")
+        #expect(informer.store.undecodableObjects.map { $0.reason.prefix(5) } == ["data:"])
       }
     }
   }

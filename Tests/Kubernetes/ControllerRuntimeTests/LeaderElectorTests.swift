@@ -13,6 +13,10 @@ import Timekeeping
 private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 @Suite(.timeLimit(.minutes(3))) struct LeaderElectorTests {
+  private static let leaseNotFound: JSONValue = [
+    "kind": "Status", "reason": "NotFound", "details": ["name": "lease"],
+  ]
+
   private func makeElector(
     _ identity: String, in cluster: TestCluster, time: TimeSource = .system,
     timing: LeaseTiming = LeaseTiming()
@@ -60,7 +64,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       if request.method == "POST" {
         try await response.send(201, stored.response(to: request.body))
       } else if request.method == "GET" {
-        try await response.fail(404, reason: "NotFound")
+        try await response.send(404, Self.leaseNotFound)
       } else {
         try await response.hang()
       }
@@ -118,7 +122,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         if let lease = stored.withLock({ $0 }) {
           try await response.send(200, lease)
         } else {
-          try await response.fail(404, reason: "NotFound")
+          try await response.send(404, Self.leaseNotFound)
         }
       }
     } _: { server in

@@ -1,8 +1,19 @@
 import CompactCollections
 import KubernetesAPI
+import KubernetesClient
 import Testing
 
 @testable import ControllerRuntime
+
+/// Returns a ConfigMap that could not be decoded.
+func undecodableObject(_ key: NamespacedName) throws -> UndecodableObject {
+  let value: JSONValue = [
+    "metadata": ["name": .string(key.name), "namespace": .string(key.namespace)]
+  ]
+  return UndecodableObject(
+    try EncodedObject(parsing: value.jsonBytes), kind: ConfigMap.resource,
+    error: EncodedObject.ParsingError.missing("data"))
+}
 
 @Suite struct StoreContentsTests {
   private func configMap(_ name: String, _ value: String, version: String = "1") -> ConfigMap {
@@ -40,7 +51,8 @@ import Testing
     for object in [a, b, c] { _ = contents.upsert(object) }
     let changed = configMap("b", "2", version: "2")
     let new = configMap("d", "1")
-    let changes = contents.replace([key("a"): a, key("b"): changed, key("d"): new])
+    let changes = contents.replace(
+      WatchSnapshot(objects: [key("a"): a, key("b"): changed, key("d"): new]))
     #expect(
       Set(changes) == [
         Change(key: key("c"), old: c, new: nil), Change(key: key("b"), old: b, new: changed),
@@ -50,14 +62,45 @@ import Testing
     #expect(contents.objects == [key("a"): a, key("b"): changed, key("d"): new])
   }
 
-  @Test func `an unreadable object stays at its last readable version`() {
+  @Test func `an unreadable object stays at its last readable version`() throws {
     var contents = StoreContents<ConfigMap>()
     let a = configMap("a", "1")
     _ = contents.upsert(a)
     _ = contents.upsert(configMap("b", "1"))
-    let changes = contents.replace([:], keeping: [key("a"), key("never seen")])
+    let changes = contents.replace(
+      WatchSnapshot(undecodable: [key("a"): try undecodableObject(key("a"))]))
     #expect(changes.map(\.key) == [key("b")])
-    #expect(contents.objects == [key("a"): a])
+    #expect(contents.lookup(key("a")) == .present(a))
+    #expect(contents.gap == nil)
+  }
+
+  @Test func `an object that was never decodable is unknown until it is fixed or deleted`() throws {
+    var contents = StoreContents<ConfigMap>()
+    let (a, b) = (try undecodableObject(key("a")), try undecodableObject(key("b")))
+    _ = contents.replace(WatchSnapshot(undecodable: [a.key: a, b.key: b]))
+    #expect(contents.lookup(a.key) == .unknown(.undecodable(a)))
+    #expect(contents.lookup(key("other")) == .absent)
+    #expect(contents.gap == .undecodable(a))
+    _ = contents.upsert(configMap("a", "1"))
+    #expect(contents.gap == .undecodable(b))
+    _ = contents.remove(b.key)
+    #expect(contents.lookup(b.key) == .absent)
+    #expect(contents.gap == nil)
+  }
+
+  @Test(arguments: [
+    (Availability.notListed, false), (.rejected(KubernetesError(.forbidden)), false),
+    (.rejected(KubernetesError(.notFound)), false), (.listed, true), (.notInstalled, true),
+  ])
+  func `only a complete list or a missing CRD proves absence`(
+    availability: Availability, isProof: Bool
+  ) {
+    var contents = StoreContents<ConfigMap>()
+    _ = contents.upsert(configMap("a", "1"))
+    contents.availability = availability
+    #expect(contents.lookup(key("a")) == .present(configMap("a", "1")))
+    #expect(contents.lookup(key("b")).isAbsent == isProof)
+    #expect((contents.gap == nil) == isProof)
   }
 
   @Test func `indexes are updated on every change`() {
@@ -73,7 +116,7 @@ import Testing
     #expect(names("2") == ["a"])
     _ = contents.remove(key("b"))
     #expect(names("1") == [])
-    _ = contents.replace([key("c"): configMap("c", "1")])
+    _ = contents.replace(WatchSnapshot(objects: [key("c"): configMap("c", "1")]))
     #expect(names("1") == ["c"])
     #expect(names("2") == [])
     #expect(contents.keys(index: "nosuch", key: "1").isEmpty)
@@ -81,15 +124,15 @@ import Testing
 
   @Test func `a store can be queried by key, namespace and index`() {
     let store = Store(indexes: [valueIndex])
-    _ = store.upsert(configMap("a", "1"))
-    _ = store.upsert(
-      ConfigMap(metadata: ObjectMeta(name: "a", namespace: "other"), data: ["value": "1"]))
-    #expect(store[key("a")]?.data == ["value": "1"])
-    #expect(store[key("b")] == nil)
-    #expect(store.count == 2)
-    #expect(store.values.filter { $0.metadata.namespace == "ns" }.map(\.metadata.name) == ["a"])
-    #expect(store.values(index: "value", key: "1").count == 2)
-    #expect(Set(store.keys.map(\.namespace)) == ["ns", "other"])
+    let other = ConfigMap(metadata: ObjectMeta(name: "a", namespace: "other"), data: ["value": "1"])
+    _ = store.update { contents in [configMap("a", "1"), other].compactMap { contents.upsert($0) } }
+    #expect(store.lookup(key("a")).ifPresent?.data == ["value": "1"])
+    #expect(store.lookup(key("b")).ifPresent == nil)
+    #expect(store.keys().partial.count == 2)
+    #expect(
+      store.list().partial.filter { $0.metadata.namespace == "ns" }.map(\.metadata.name) == ["a"])
+    #expect(store.list(index: "value", key: "1").partial.count == 2)
+    #expect(Set(store.keys().partial.map(\.namespace)) == ["ns", "other"])
   }
 
   @Test func `a status write is not a generation change`() {

@@ -86,12 +86,13 @@ private struct WatchDriver {
     #expect(idleTimeout == .seconds(seconds + 5))
   }
 
-  @Test func `events update the store, and bookmarks update only the resource version`() {
+  @Test func `events update the store, and bookmarks update only the resource version`() throws {
     var driver = WatchDriver.watching()
     let a = configMap("a", version: "11")
     #expect(driver.step(.received(.upsert(a, version: "11"))) == [.upsert(a)])
     #expect(driver.step(.received(.remove(key("a"), version: "12"))) == [.remove(key("a"))])
-    #expect(driver.step(.received(.unreadable(key("b"), version: "13"))) == [])
+    let b = try undecodableObject(key("b"))
+    #expect(driver.step(.received(.undecodable(b, version: "13"))) == [.markUndecodable(b)])
     #expect(watchStartVersion(in: driver.step(.watchEnded)) == "13")
     _ = driver.step(.watchOpened)
     let bookmark = DecodedWatchEvent<ConfigMap>.bookmark(version: "20", isEndOfInitialEvents: false)
@@ -99,7 +100,9 @@ private struct WatchDriver {
     #expect(watchStartVersion(in: driver.step(.watchEnded)) == "20")
   }
 
-  @Test func `a streaming list collects objects until its bookmark, then continues as a watch`() {
+  @Test func `a streaming list collects objects until its bookmark, then continues as a watch`()
+    throws
+  {
     var driver = WatchDriver(streamsLists: true)
     let start = driver.step(.start)
     guard case .watch(let options, _) = start.last else {
@@ -115,9 +118,10 @@ private struct WatchDriver {
     #expect(driver.step(.received(.upsert(b, version: "2"))) == [])
     #expect(driver.step(.received(.remove(key("a"), version: "3"))) == [])
     #expect(driver.step(.received(.upsert(b2, version: "4"))) == [])
-    #expect(driver.step(.received(.unreadable(key("c"), version: "5"))) == [])
+    let c = try undecodableObject(key("c"))
+    #expect(driver.step(.received(.undecodable(c, version: "5"))) == [])
     var expected = snapshot("9", b2)
-    expected.unreadableKeys = [key("c")]
+    expected.undecodable = [key("c"): c]
     let end = DecodedWatchEvent<ConfigMap>.bookmark(version: "9", isEndOfInitialEvents: true)
     #expect(driver.step(.received(end)) == [.replace(expected)])
     #expect(driver.step(.received(.upsert(a, version: "10"))) == [.upsert(a)])

@@ -137,6 +137,7 @@ import Timekeeping
       for kind in [NodeFailure.policy, NodeFailure.policyBinding] {
         try fixture.cluster.inject(.status(404), ["\(kind.plural).\(kind.group)"])
       }
+      try fixture.cluster.inject(.status(404), verbs: [Fault.Match.discoveryVerb])
       try await fixture.withOperator {
         try await fixture.createMetalLB {
           $0.extensions = .init(failover: .init(failedNodePods: .markNotReady))

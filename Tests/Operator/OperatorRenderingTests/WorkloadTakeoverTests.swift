@@ -208,7 +208,7 @@ import Testing
         == ["spec.extensions.excludedInterfaces[1]"])
   }
 
-  @Test(arguments: MetalLB.ExclusionLabelPolicy.allCases, [false, true])
+  @Test(arguments: [MetalLB.ExclusionLabelPolicy.honor, .ignore], [false, true])
   func `The exclusion label policy overrides the environment`(
     policy: MetalLB.ExclusionLabelPolicy, variable: Bool
   ) throws {

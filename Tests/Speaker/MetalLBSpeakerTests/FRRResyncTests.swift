@@ -27,10 +27,13 @@ import Timekeeping
     let backgroundServices: [any ServiceLifecycle.Service] = []
     let watches: [Watch<FRRReconciler.Key>] = []
     let applyCount = Mutex(0)
+    let hasPeers = Mutex(false)
     /// The reconciler that receives a resync while the next configuration is applied.
     let resyncTarget = Mutex<FRRReconciler?>(nil)
 
     func readSessions() -> [FRRSessionState]? { nil }
+
+    func mayHavePeers() -> Bool { hasPeers.withLock { $0 } }
 
     func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome {
       applyCount.withLock { $0 += 1 }
@@ -42,7 +45,7 @@ import Timekeeping
     func removeConfiguration() {}
   }
 
-  @Test func `A resync during an update causes exactly one more update`() async throws {
+  private func makeReconciler(for frr: FakeFRRInstance) -> FRRReconciler {
     let (time, logger) = (TimeSource(clock: ManualClock()), Logger(label: "speaker"))
     let manager = Manager(time: time, logger: logger)
     let options = SpeakerOptions(namespace: "metallb-system", nodeName: "node1")
@@ -52,7 +55,6 @@ import Timekeeping
       backends: SpeakerBackends(layer2: FakeLayer2Daemon()), time: time, logger: logger)
     let recorder = EventRecorder(
       client: client, component: "speaker", host: options.nodeName, time: time, logger: logger)
-    let frr = FakeFRRInstance()
     let reconciler = FRRReconciler(
       manager: manager, frr: frr, options: options,
       informers: SpeakerInformers(client: client, options: options, time: time, logger: logger),
@@ -61,6 +63,29 @@ import Timekeeping
         protocolName: "bgp", node: options.nodeName, metrics: speaker.metrics, recorder: recorder,
         logger: logger))
     reconciler.state.withLock { $0.peers = [] }
+    return reconciler
+  }
+
+  @Test(arguments: [false, true])
+  func `A partial configuration is applied only to an FRR without peers`(hasPeers: Bool)
+    async throws
+  {
+    let frr = FakeFRRInstance()
+    frr.hasPeers.withLock { $0 = hasPeers }
+    let reconciler = makeReconciler(for: frr)
+    reconciler.acceptPartialRoutes()
+    _ = try await reconciler.reconcile(.configuration)
+    let partialCount = frr.applyCount.withLock { $0 }
+    #expect(partialCount == (hasPeers ? 0 : 1))
+    reconciler.completeInitialRoutes()
+    _ = try await reconciler.reconcile(.configuration)
+    let finalCount = frr.applyCount.withLock { $0 }
+    #expect(finalCount == 1)
+  }
+
+  @Test func `A resync during an update causes exactly one more update`() async throws {
+    let frr = FakeFRRInstance()
+    let reconciler = makeReconciler(for: frr)
     reconciler.completeInitialRoutes()
     frr.resyncTarget.withLock { $0 = reconciler }
     for _ in 0..<3 { _ = try await reconciler.reconcile(.configuration) }

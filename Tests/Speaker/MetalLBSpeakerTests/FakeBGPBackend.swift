@@ -17,6 +17,7 @@ final class FakeBGPBackend: BGPBackend {
     /// The sources whose routes have been marked as draining at any time.
     var drainedSources: Set<RouteSource> = []
     var hasAllRoutes = false
+    var hasPartialRoutes = false
     /// The session failure of each peer that is down, keyed by peer name.
     var failures: [String: SessionFailure] = [:]
     var notifications: [String: NotificationMessage] = [:]
@@ -146,6 +147,8 @@ final class FakeBGPBackend: BGPBackend {
   func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses) {}
 
   func bfdChanged(peer: String, to update: PathChange) {}
+
+  func acceptPartialRoutes() { update { $0.hasPartialRoutes = true } }
 
   func completeInitialRoutes() { update { $0.hasAllRoutes = true } }
 

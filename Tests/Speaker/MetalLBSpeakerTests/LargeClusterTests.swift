@@ -40,12 +40,14 @@ import Timekeeping
         group.cancelAll()
       }
       #expect(
-        informers.endpointSlices.store.values.filter { $0.metadata.namespace == fixture.namespace }
-          .map(\.metadata.name)
+        informers.endpointSlices.store.list().partial.filter {
+          $0.metadata.namespace == fixture.namespace
+        }
+        .map(\.metadata.name)
           == [
             "web-1"
           ])
-      #expect(informers.services.store.values.allSatisfy { $0.info.isLoadBalancer })
+      #expect(informers.services.store.list().partial.allSatisfy { $0.info.isLoadBalancer })
     }
   }
 

@@ -331,6 +331,12 @@ struct ReturnPathInstallerTests {
       network.installer = ReturnPathInstaller(node: "node-1", settings: ReturnPathSettings())
       try await network.update(requests)
       #expect(try await network.kernelState.split(separator: "\n").sorted() == installed)
+
+      // A speaker that cannot read its configuration keeps them too.
+      network.installer = ReturnPathInstaller(node: "node-1", settings: ReturnPathSettings())
+      network.installer.mayLackRequests = true
+      try await network.update([])
+      #expect(try await network.kernelState.split(separator: "\n").sorted() == installed)
     }
   }
 

@@ -233,6 +233,7 @@ spec:
                     description: Maximum number of nodes that advertise each Service. Use this if the router limits the number of ECMP paths. If omitted, all eligible nodes advertise the Service. Cannot be combined with route aggregation.
                     format: int32
                     minimum: 1
+                    maximum: 2147483647
                   extendedCommunities:
                     type: array
                     description: BGP extended communities to attach to the routes. Each entry is a route target, such as rt:64512:7, or a site of origin, such as soo:192.0.2.1:7. Not supported by the frr-k8s backends.

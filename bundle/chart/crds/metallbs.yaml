@@ -1493,9 +1493,10 @@ spec:
                         maximum: 27
                       firstTable:
                         type: integer
-                        description: First of 15 consecutive routing tables, one for each gateway of an IP family. At least 256. Defaults to 20100.
+                        description: First of 15 consecutive routing tables, one for each gateway of an IP family. From 256 to 2147483647. Defaults to 20100.
                         format: int32
                         minimum: 256
+                        maximum: 2147483647
                       firstRulePriority:
                         type: integer
                         description: First of the two consecutive priorities of the routing rules, from 1 to 32764. The rules must come after the rule for the local table. Defaults to 300.

@@ -43,7 +43,7 @@ extension Inspector {
         }
         bundle.add(texts.joined(), path: "objects/\(kind.resource.plural).yaml")
       } catch let error as KubernetesError where !error.affectsAllRequests {
-        if !error.isNotFound {
+        if await !client.provesAbsence(error, of: kind.resource) {
           omissions.append("objects/\(kind.resource.plural).yaml: \(error.summary)")
         }
       }

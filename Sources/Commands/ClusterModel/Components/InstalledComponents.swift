@@ -35,7 +35,8 @@ package struct InstalledComponents: Sendable, Hashable {
   /// - Parameters:
   ///   - deployments: The Deployments, or nil if the user may not read them.
   ///   - daemonSets: The DaemonSets, or nil if the user may not read them.
-  package init(deployments: [Deployment]?, daemonSets: [DaemonSet]?) {
+  ///   - isPartial: Whether workloads that could not be decoded are missing from the lists.
+  package init(deployments: [Deployment]?, daemonSets: [DaemonSet]?, isPartial: Bool = false) {
     for deployment in (deployments ?? []).sortedByName() {
       let containers = deployment.spec?.template.spec.containers ?? []
       guard let name = MetalLBComponent(deployment.metadata),
@@ -70,9 +71,10 @@ package struct InstalledComponents: Sendable, Hashable {
           version: daemonSet.spec?.template.spec.componentVersion, kind: "DaemonSet",
           objectName: daemonSet.metadata.name))
     }
-    isComplete = deployments != nil && daemonSets != nil
+    isComplete = deployments != nil && daemonSets != nil && !isPartial
     if deployments != nil, self[.controller] == nil { missingComponents.append(.controller) }
     if daemonSets != nil, self[.speaker] == nil { missingComponents.append(.speaker) }
+    if isPartial { missingComponents = [] }
     let order = MetalLBComponent.allCases
     all.sort {
       (order.firstIndex(of: $0.name) ?? 0, $0.objectName)

@@ -33,7 +33,7 @@ extension ClusterSnapshot {
   package var reasonForNoQueries: ProbeReport.QueryFailure {
     switch configurationStates {
     case .forbidden: .forbidden
-    case .failed(let reason):
+    case .partial(_, let reason), .failed(let reason):
       .undelivered("failed to list \(ConfigurationState.resource.plural): \(reason)")
     case .notServed: .upstream
     // Without permission to read the Pods, it is unknown whether the speakers are upstream speakers.

@@ -8,7 +8,7 @@ package struct SessionReport: Sendable {
   /// The reason why there is no session to show.
   package enum EmptyReason: Sendable, Hashable {
     case noPeer
-    /// The user lacks permission to read BGPPeers, so it is unknown whether any exist.
+    /// A kind could not be read, so it is unknown whether any session exists.
     case unreadable(ResourceKind)
     /// No peer selects a node that runs a speaker, or no session matches the filter.
     case notSelected
@@ -24,6 +24,8 @@ package struct SessionReport: Sendable {
   package private(set) var unselectedNodes: [(node: String, peer: String)] = []
   /// The validation errors, keyed by BGPPeer name.
   package private(set) var invalidPeerErrors: [String: String] = [:]
+  /// The reason why peers may be missing from the report, or nil if all of them are known.
+  package private(set) var peerReadFailure: String?
   /// Whether the filter names a node that no peer selects.
   package private(set) var filterMatchesNodeWithoutPeers = false
   /// Whether any source reports session states. Upstream's native and FRR modes do not.
@@ -73,13 +75,15 @@ package struct SessionReport: Sendable {
             advertisements: advertisements, now: cluster.now))
       }
     }
+    let unreadableInput = cluster.unreadableInputs(of: [BGPPeer.resource]).first
+    peerReadFailure = unreadableInput.map { cluster.readFailureMessage($0.plural, $0) }
     guard sessions.isEmpty else {
       peersWithoutSessions = Set(peerNames).subtracting(sessions.map(\.peer)).sorted()
       return
     }
     emptyReason =
-      if !cluster.canRead(BGPPeer.resource) {
-        .unreadable(BGPPeer.resource)
+      if let unreadableInput {
+        .unreadable(unreadableInput)
       } else if peerNames.isEmpty {
         .noPeer
       } else if cluster.nodes == nil {
@@ -97,6 +101,7 @@ package struct SessionReport: Sendable {
     let addresses = Set(sessions.map(\.address)).sorted()
     guard (nodeNames + peerNames + addresses).contains(name) || invalidPeerErrors[name] != nil
     else {
+      if let peerReadFailure { throw InspectionError(peerReadFailure) }
       let all = (peerNames + nodeNames).formattedList()
       throw InspectionError(
         "no node, BGPPeer or router address matches \"\(name)\""

@@ -89,7 +89,7 @@ package struct ServiceModel {
   private func inferred(from kinds: ResourceKind..., rule: () -> Set<String>) -> Fact<Set<String>> {
     let canReadInputs =
       cluster.nodes != nil && cluster.canReadPods && cluster.canReadPools
-      && cluster.unreadableKinds.isDisjoint(with: kinds)
+      && cluster.unreadableInputs(of: kinds).isEmpty
     let lacksEndpoints = endpoints == nil && service.spec?.externalTrafficPolicy == .local
     guard canReadInputs, !lacksEndpoints else { return .unknown }
     return .inferred(endpoints?.hasAny == false ? [] : rule())

@@ -91,7 +91,7 @@ extension ClusterRules {
   /// Reports the `Degraded` and `Stalled` conditions that the operator set on the MetalLB resource.
   func conditionProblems() -> [Finding] {
     let conditions = [MetalLB.ConditionType.degraded, .stalled].compactMap {
-      cluster.metalLB?.condition($0)
+      (cluster.metalLB ?? cluster.undecodableMetalLB)?.condition($0)
     }
     return conditions.filter { $0.status == .true }.groups(by: \.reason).map { _, conditions in
       let condition = conditions[0]

@@ -62,6 +62,11 @@ package struct AddressChecker: Sendable {
     addresses.first.flatMap { cluster.configuration.pool(containing: $0) }
   }
 
+  /// Whether the Service's pool could be read, or is known not to exist.
+  var canReadPool: Bool {
+    cluster.canReadPools || pool != nil && !cluster.unreadableKinds.contains(IPAddressPool.resource)
+  }
+
   /// Whether the diagnosis requires the cluster's other Services. They may hold the requested address or have
   /// exhausted the pool.
   package var needsOtherServices: Bool {

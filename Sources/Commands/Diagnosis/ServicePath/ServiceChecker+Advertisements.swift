@@ -12,21 +12,19 @@ extension ServiceChecker {
         at: .advertised, .unknown, .announcedExternally,
         "the speakers are disabled, so other software must announce \(formattedAddresses)")
     }
-    guard cluster.canReadPools else {
+    guard addressChecker.canReadPool else {
       return readFailureCheck(.advertised, "address pools", IPAddressPool.resource)
     }
     guard let pool = addressChecker.pool else { return Finding(at: .advertised, .skipped, "") }
     let headline = "no node is announcing \(formattedAddresses)"
     let advertisements: [any Advertisement] = pool.l2Advertisements + pool.bgpAdvertisements
-    guard !advertisements.isEmpty else {
-      if cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource) {
-        return notAdvertisedCheck(for: pool, headline: headline)
-      }
+    let labels = service.service.metadata.labels
+    let suitable = advertisements.filter { $0.selectsService(labels: labels) }
+    if suitable.isEmpty, !cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource) {
       return readFailureCheck(
         .advertised, "advertisements", L2Advertisement.resource, BGPAdvertisement.resource)
     }
-    let labels = service.service.metadata.labels
-    let suitable = advertisements.filter { $0.selectsService(labels: labels) }
+    guard !advertisements.isEmpty else { return notAdvertisedCheck(for: pool, headline: headline) }
     guard !suitable.isEmpty else {
       return Finding(
         at: .advertised, .failed, .otherServicesOnly,

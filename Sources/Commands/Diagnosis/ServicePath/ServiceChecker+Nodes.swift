@@ -7,7 +7,7 @@ import MetalLBAPI
 /// Checks which nodes are eligible to announce the addresses on layer 2, and which node announces them.
 extension ServiceChecker {
   mutating func checkEligibleNodes() -> (Finding, Layer2Eligibility?) {
-    guard cluster.nodes != nil, cluster.canReadPods, cluster.canReadPools else {
+    guard cluster.nodes != nil, cluster.canReadPods, addressChecker.canReadPool else {
       let reason = cluster.readFailureMessage(
         "nodes, speaker Pods or address pools", Node.resource, Pod.resource, IPAddressPool.resource)
       return (Finding(at: .nodes, .unknown, .unreadable, reason), nil)

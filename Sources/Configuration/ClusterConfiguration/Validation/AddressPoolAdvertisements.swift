@@ -31,10 +31,10 @@ enum AddressPoolAdvertisements {
   }
 
   private static func checkAggregationLength(
-    _ length: Int32, _ family: AddressFamily, minimum: Int?, field: String
+    _ length: Int, _ family: AddressFamily, minimum: Int?, field: String
   ) throws(FieldError) {
     let field = field + (family == .ipv4 ? ".aggregationLength" : ".aggregationLengthV6")
-    guard 0...family.bitWidth ~= Int(length) else {
+    guard 0...family.bitWidth ~= length else {
       throw FieldError(
         .invalidAdvertisement, field: field,
         "\(length) is not a valid \(family) prefix length: must be at most \(family.bitWidth)")

@@ -32,13 +32,13 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
         "serviceSelectors and aggregationLength are mutually exclusive: remove one of them")
     }
     configured = ConfiguredBGPAdvertisement(
-      source: ConfigurationObject(advertisement), aggregationLength: Int(lengths.0),
-      aggregationLengthV6: Int(lengths.1), communities: resolved,
+      source: ConfigurationObject(advertisement), aggregationLength: lengths.0,
+      aggregationLengthV6: lengths.1, communities: resolved,
       nodeSelectors: spec.nodeSelectors ?? [], peers: spec.peers ?? [],
       serviceSelectors: spec.serviceSelectors ?? [])
     configured.attributes.localPref = spec.localPref.flatMap { $0 == 0 ? nil : $0 }
     try checkRange(spec.asPathPrepend, 0...10, .invalidASPathPrepend, field: "spec.asPathPrepend")
-    configured.attributes.asPathPrepend = Int(spec.asPathPrepend ?? 0)
+    configured.attributes.asPathPrepend = spec.asPathPrepend ?? 0
     if let extensions = spec.extensions { try configured.apply(extensions) }
   }
 
@@ -77,16 +77,10 @@ extension ConfiguredBGPAdvertisement {
   ) throws(FieldError) {
     let field = "spec.extensions"
     attributes.med = extensions.med
-    // Ignore unknown values. Only a newer version's schema could have allowed them.
     attributes.linkBandwidth = extensions.linkBandwidth.flatMap(RouteAttributes.LinkBandwidth.init)
-    if let count = extensions.maxNextHops {
-      guard count > 0 else {
-        throw FieldError(
-          .invalidExtension, field: "\(field).maxNextHops",
-          "\(count) is out of range: must be at least 1")
-      }
-      maxNextHops = Int(count)
-    }
+    maxNextHops = extensions.maxNextHops
+    try checkRange(
+      maxNextHops, 1...Int(Int32.max), .invalidExtension, field: "\(field).maxNextHops")
     extendedCommunities = try Self.parseExtendedCommunities(
       extensions.extendedCommunities ?? [], field: "\(field).extendedCommunities")
     // Per-Service settings cannot apply to an aggregate, because it covers several Services, each with its own
@@ -143,9 +137,9 @@ struct PoolSelection: Sendable, Hashable {
 /// The rules for aggregation lengths.
 enum AggregationLength {
   static func check(
-    _ length: Int32, _ family: AddressFamily, field: String
+    _ length: Int, _ family: AddressFamily, field: String
   ) throws(FieldError) {
-    guard 1...family.bitWidth ~= Int(length) else {
+    guard 1...family.bitWidth ~= length else {
       throw FieldError(
         .invalidAggregationLength, field: field,
         "invalid aggregation length \(length) for \(family): must be between 1 and \(family.bitWidth)"

@@ -16,8 +16,7 @@ struct ParsedL2Advertisement: Sendable, Hashable {
       source: ConfigurationObject(advertisement), nodeSelectors: spec.nodeSelectors ?? [],
       interfaces: Set(spec.interfaces ?? []).sorted(), serviceSelectors: spec.serviceSelectors ?? []
     )
-    // Ignore unknown extension values. Only a newer version's schema could have allowed them.
-    let extensions = spec.extensions
+    let extensions = spec.extensions?.withoutUnknownValues
     configured.detectsDuplicateAddresses = extensions?.duplicateAddressDetection != .disabled
     configured.isBalanced = extensions?.placement == .balanced
     configured.isStickyAcrossRestarts = extensions?.onRestart != .move
@@ -31,7 +30,7 @@ struct ParsedL2Advertisement: Sendable, Hashable {
       try checkRange(preferred.weight, 1...100, .invalidWeight, field: "\(field).weight")
       try SelectorValidation.check(preferred.preference, field: "\(field).preference")
       configured.preferredNodes.append(
-        .init(weight: Int(preferred.weight), selector: preferred.preference))
+        .init(weight: preferred.weight, selector: preferred.preference))
     }
     configured.gateways = try Gateway.parse(extensions?.returnPath?.gateways ?? [])
     if let floatingIPHook = configured.floatingIPHook, !floatingIPHook.hasUsableURL {

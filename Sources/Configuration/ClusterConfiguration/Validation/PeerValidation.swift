@@ -200,7 +200,7 @@ extension ConfiguredPeer {
         "a value of 1 requires a directly connected peer, which conflicts with ebgpMultiHop: use at least 2, or remove ebgpMultiHop"
       )
     }
-    return Int(hops)
+    return hops
   }
 
   private static func password(

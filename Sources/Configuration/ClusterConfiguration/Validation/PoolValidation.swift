@@ -58,7 +58,9 @@ package struct ParsedPool: Sendable, Hashable {
       ranges.append(range)
     }
     if let serviceAllocation { try Self.check(serviceAllocation) }
-    if let specified = pool.spec.extensions { extensions = try Self.parse(specified) }
+    if let specified = pool.spec.extensions {
+      extensions = try Self.parse(specified.withoutUnknownValues)
+    }
   }
 
   private static func parse(
@@ -73,7 +75,6 @@ package struct ParsedPool: Sendable, Hashable {
       }
       extensions.retainFor = duration > .zero ? duration : nil
     }
-    // The CRD rejects other values.
     extensions.externalIPs = specified.externalIPs.flatMap { .init(rawValue: $0) } ?? .ignore
     extensions.announceForClasses = Set(specified.announceForClasses ?? [])
     extensions.allowsLocalSharing = specified.localSharing == .enabled

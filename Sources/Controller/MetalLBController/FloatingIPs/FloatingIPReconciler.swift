@@ -91,6 +91,14 @@ final class FloatingIPReconciler: Reconciler {
         }
         self?.enqueueAddresses(of: service)
       },
+      // A status that was unreadable may have hidden an owner.
+      Watch { [weak self, informers] enqueue in
+        informers.layer2Statuses.onReadabilityChange { [weak self] in
+          for address in self?.state.withLock({ Array($0.assignments.keys) }) ?? [] {
+            enqueue(address)
+          }
+        }
+      },
       // Hook requests include the node's provider ID, so wait for the Node cache to sync.
       Watch(informers.cluster.nodes) { _ in nil },
     ]
@@ -107,7 +115,7 @@ final class FloatingIPReconciler: Reconciler {
       return state.hasHooks
     }
     guard hadHooks || hasHooks else { return }
-    for service in informers.services.store.keys { enqueueAddresses(of: service) }
+    for service in informers.services.store.keys().partial { enqueueAddresses(of: service) }
   }
 
   /// Records the addresses that a Service has just received, unless another Service already uses them.
@@ -136,7 +144,9 @@ final class FloatingIPReconciler: Reconciler {
 
   /// Queues the current and former addresses of a Service after the Service or its owning node changes.
   private func enqueueAddresses(of name: NamespacedName) {
-    let service = informers.services.store[name]
+    let presence = informers.services.store.lookup(name)
+    if case .unknown = presence { return }
+    let service = presence.ifPresent
     let isOwnClass = service?.hasClass(loadBalancerClass) ?? false
     let labels = service?.metadata.labels ?? [:]
     var sharingServices: [NamespacedName] = []
@@ -189,13 +199,12 @@ final class FloatingIPReconciler: Reconciler {
       return .done
     }
     let text = "\(address)"
-    let stored = informers.configuration.customResources.l2Advertisements.store[
-      assignment.advertisement]?
-      .status?.extensions?.floatingIPs?.first { $0.address == text }
+    let stored = informers.configuration.customResources.l2Advertisements.store
+      .lookup(assignment.advertisement).ifPresent?.status?.extensions?.floatingIPs?.first {
+        $0.address == text
+      }
     let lastStatus = state.withLock { $0.lastWrittenStatuses[address] } ?? stored
-    let statuses = informers.layer2Statuses.store.values
-    let owner = statuses.filter { $0.announcedService == assignment.service && nodeExists($0) }
-      .owner(of: text)
+    let owner = statuses(of: assignment.service).owner(of: text)
     let step = FloatingIPStep(
       lastStatus, address: text, owner: owner,
       isNewlyAssigned: state.withLock { $0.newlyAssignedAddresses.contains(address) },
@@ -207,8 +216,8 @@ final class FloatingIPReconciler: Reconciler {
     let response = try await send(
       FloatingIPRequest(
         address: text, node: entry.node,
-        providerID: informers.cluster.nodes.store[NamespacedName(name: entry.node)]?.spec?
-          .providerID,
+        providerID: informers.cluster.nodes.store.lookup(NamespacedName(name: entry.node))
+          .ifPresent?.spec?.providerID,
         previousNode: entry.previousNode, number: entry.number),
       to: assignment.hook)
     metrics.countFloatingIPCall(response)
@@ -227,10 +236,26 @@ final class FloatingIPReconciler: Reconciler {
     return .requeue(after: min(Self.maximumRetryDelay, .seconds(1 << min(failures - 1, 6))))
   }
 
-  /// Returns whether a status names an existing Node, or `true` if the controller is not permitted to read Nodes.
-  private func nodeExists(_ status: ServiceL2Status) -> Bool {
-    informers.cluster.nodes.unavailableError != nil
-      || informers.cluster.nodes.store[NamespacedName(name: status.status?.node ?? "")] != nil
+  /// Returns the statuses that may name the owner of a Service's addresses.
+  ///
+  /// An undecodable status may be that of the owner. Older statuses are then left out, so that an address is not moved
+  /// back to a node that has failed.
+  private func statuses(of service: NamespacedName) -> [ServiceL2Status] {
+    let store = informers.layer2Statuses.store
+    let newestUnreadable = store.undecodableObjects.filter { object in
+      object.metadata.labels[StatusLabel.serviceName] == service.name
+        && object.metadata.labels[StatusLabel.serviceNamespace] == service.namespace
+    }.compactMap(\.metadata.creationTimestamp).max()
+    return store.list().partial.filter { status in
+      guard status.announcedService == service else { return false }
+      if let newestUnreadable, let created = status.metadata.creationTimestamp,
+        created < newestUnreadable
+      {
+        return false
+      }
+      let node = NamespacedName(name: status.status?.node ?? "")
+      return !informers.cluster.nodes.store.lookup(node).isAbsent
+    }
   }
 
   private func send(_ request: FloatingIPRequest, to hook: L2Advertisement.FloatingIPHook)
@@ -264,16 +289,23 @@ final class FloatingIPReconciler: Reconciler {
         // Also prune the entries of addresses that no Service uses anymore.
         let used = state.withLock { Set($0.assignments.keys.map(\.description)) }
         var entries = object.status?.extensions?.floatingIPs ?? []
-        entries.removeAll { $0.address == entry.address || !used.contains($0.address) }
+        let isUseKnown =
+          informers.services.store.keys().gap == nil
+          && configuration.currentAssessment?.mayBeMissingAddresses == false
+        entries.removeAll {
+          $0.address == entry.address || isUseKnown && !used.contains($0.address)
+        }
         entries.append(entry)
         var status = object.status ?? L2Advertisement.Status()
         status.extensions = .init(floatingIPs: entries.sorted { $0.address < $1.address })
         object.status = status
         _ = try await client.updateStatus(object)
       }
-    } catch let error as KubernetesError where error.isForbidden {
+    } catch let error as KubernetesError
+      where error.isForbidden || error.isNotFound || error.failure == .malformedResponse
+    {
       // Call the hook anyway. Request numbers are also based on the clock, so they increase without a stored status.
-      logger.debug("not permitted to update the L2Advertisement status")
+      logger.debug("cannot update the L2Advertisement status", metadata: ["error": "\(error)"])
     }
     state.withLock { $0.lastWrittenStatuses[address] = entry }
   }
@@ -287,7 +319,7 @@ final class FloatingIPReconciler: Reconciler {
       "service": "\(assignment.service)", "ip": "\(entry.address)", "node": "\(entry.node)",
       "number": "\(entry.number)",
     ]
-    let service = informers.services.store[assignment.service]
+    let service = informers.services.store.lookup(assignment.service).ifPresent
     switch response {
     case .accepted:
       logger.info("floating IP moved", metadata: metadata)

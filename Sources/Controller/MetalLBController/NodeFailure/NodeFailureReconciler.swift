@@ -38,7 +38,7 @@ final class NodeFailureReconciler: SingletonReconciler {
   private let state = Mutex(State())
 
   private struct State {
-    /// The vote on which nodes are dead, or `nil` until the informers have synced.
+    /// The vote on which nodes are dead, or `nil` while its inputs cannot be listed.
     var vote: DeadNodeVote?
     var kubeletLiveness = KubeletLivenessTracker()
     var decision = DeadNodeVote.Decision()
@@ -92,21 +92,51 @@ final class NodeFailureReconciler: SingletonReconciler {
     ]
   }
 
-  func waitUntilReady() {
-    let vote = DeadNodeVote(deadNodeReports, now: time.now)
-    state.withLock { $0.vote = vote }
+  func waitUntilReady() { _ = startVoteIfReadable() }
+
+  /// Returns whether the reports and the endpoints can be read. If they cannot, the vote starts over later, because
+  /// the age of the reports that arrive with the next list is unknown.
+  private func startVoteIfReadable() -> Bool {
+    let isReadable =
+      speakerStates.store.availability == .listed && endpointSlices.store.availability == .listed
+    state.withLock { state in
+      state.vote = isReadable ? state.vote ?? DeadNodeVote(deadNodeReports, now: time.now) : nil
+    }
+    return isReadable
   }
 
   /// The nodes that each speaker considers dead, keyed by the speaker's node. A report counts only if that Node
-  /// exists, so that nobody can gain votes by inventing speakers.
+  /// exists, so that nobody can gain votes by inventing speakers. A speaker whose report or Node is unreadable abstains,
+  /// because leaving it out would lower the majority.
   private var deadNodeReports: [String: Set<String>] {
-    Dictionary(speakerStates.store.values.compactMap(\.deadNodeReport)) { first, _ in first }
-      .filter { nodes.store[NamespacedName(name: $0.key)] != nil }
+    let undecodable = speakerStates.store.undecodableObjects.map {
+      ConfigurationState(metadata: $0.metadata)
+    }
+    var reports: [String: Set<String>] = [:]
+    for state in undecodable + speakerStates.store.list().partial {
+      guard let (node, deadNodes) = state.deadNodeReport else { continue }
+      switch nodes.store.lookup(NamespacedName(name: node)) {
+      case .present: reports[node] = deadNodes
+      case .unknown: reports[node] = []
+      case .absent: break
+      }
+    }
+    return reports
+  }
+
+  /// The EndpointSlices of the namespaces in which all of them can be decoded. In another namespace, a Pod could be the
+  /// last endpoint of a Service without our knowledge.
+  private var reliableSlices: [EndpointSlice] {
+    let incomplete = Set(endpointSlices.store.undecodableObjects.map(\.key.namespace))
+    return endpointSlices.store.list().partial.filter {
+      !incomplete.contains($0.namespacedName.namespace)
+    }
   }
 
   func reconcile() async throws -> ReconcileResult {
+    guard startVoteIfReadable() else { return .done }
     let reports = deadNodeReports
-    let slices = reports.values.allSatisfy(\.isEmpty) ? [] : endpointSlices.store.values
+    let slices = reports.values.allSatisfy(\.isEmpty) ? [] : reliableSlices
     await detectLiveKubelets(slices)
     let (before, decision, candidates) = updateDecision(reports, slices)
     if decision.isWidespreadFailure, !before.isWidespreadFailure {
@@ -215,7 +245,7 @@ final class NodeFailureReconciler: SingletonReconciler {
         .strategicMerge([
           "metadata": ["uid": .string(pod.uid)], "status": ["conditions": [condition]],
         ]), subresource: "status", options: WriteOptions(fieldManager: "metallb-controller"))
-    } catch let error as KubernetesError where error.isNotFound || error.isConflict {
+    } catch let error as KubernetesError where error.isObjectNotFound || error.isConflict {
       return false
     }
     state.withLock { $0.podsByNode[pod.node]?[pod] = false }

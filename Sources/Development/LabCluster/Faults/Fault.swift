@@ -29,6 +29,9 @@ package struct Fault: Sendable, Hashable {
 
   /// Selects the requests that a fault applies to. An empty list matches everything.
   package struct Match: Sendable, Hashable {
+    /// The verb that selects the discovery documents of API groups. An empty list of verbs does not include it.
+    package static let discoveryVerb = "discover"
+
     /// The RBAC verbs: `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`.
     package var verbs: [String]
     /// The resources, for example `pods`, `deployments.apps` or `services/status`. A name without a group matches that

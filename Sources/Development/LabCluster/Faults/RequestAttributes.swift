@@ -3,8 +3,8 @@ internal import KubernetesAPI
 
 /// The authorization attributes of a request, corresponding to the API server's `RequestInfo`.
 struct RequestAttributes: Sendable, Hashable {
-  /// `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`. Empty for paths that name no
-  /// resource.
+  /// `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`, or the verb for discovery. Empty
+  /// for other paths that name no resource.
   var verb = ""
   var group = ""
   var resource = ""
@@ -31,6 +31,9 @@ struct RequestAttributes: Sendable, Hashable {
     case "apis" where path.count > 3:
       group = path[1]
       rest = path[3...]
+    case "apis" where path.count == 3:
+      verb = Fault.Match.discoveryVerb
+      return
     default: return
     }
     // `namespaces/NAME/finalize` and `namespaces/NAME/status` are subresources of the Namespace itself.
@@ -73,7 +76,8 @@ extension Fault {
     func allows(_ values: [String], _ value: String) -> Bool {
       values.isEmpty || values.contains(value)
     }
-    return !request.verb.isEmpty
+    let isImplied = !request.verb.isEmpty && request.verb != Match.discoveryVerb
+    return (isImplied || match.verbs.contains(request.verb))
       && allows(match.verbs.isEmpty ? effect.defaultVerbs : match.verbs, request.verb)
       && (match.resources.isEmpty || match.resources.contains(where: request.matchesResource))
       && allows(match.namespaces, request.namespace) && allows(match.users, request.user)

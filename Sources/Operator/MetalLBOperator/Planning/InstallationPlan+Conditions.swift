@@ -1,5 +1,6 @@
 import ErrorText
 import KubernetesAPI
+import KubernetesClient
 import MetalLBAPI
 import OperatorRendering
 
@@ -32,9 +33,10 @@ extension InstallationPlan {
     history.podDiagnosis = diagnosis
 
     let nameConflict = MetalLBConditions.Problem.nameConflict(rollout.nameConflicts)
-    let progress = rolloutState(of: metalLB, backend: backend).addingPendingSteps(
-      restart.pendingRestarts
-        + [rollout.controllerHold, rollout.speakerHold?.rawValue].compactMap(\.self))
+    let progress = rolloutState(hasSpeakers: metalLB.runsSpeakers, backend: backend)
+      .addingPendingSteps(
+        restart.pendingRestarts
+          + [rollout.controllerHold, rollout.speakerHold?.rawValue].compactMap(\.self))
     let explained = progress.addingCauses(
       diagnosis.causes + diagnosis.unreadyNodes.map { "node \($0) is not ready" })
     let problem =
@@ -52,6 +54,7 @@ extension InstallationPlan {
       progress == .noMatchingNodes ? .noMatchingNodes(metalLB.spec ?? MetalLB.Spec()) : nil,
       conflict, .outdatedCRDs(snapshot.outdatedCRDs), problem,
       progressDeadlineProblem(for: metalLB, progress: progress, explained: explained),
+      .unreadableInput(snapshot.addressPoolFailures, effect: .unrelatedToRollout),
       .nodesNotReady(diagnosis.unreadyNodes),
     ].compactMap(\.self)
     // Report only the highest-ranked problem. An exceeded progress deadline is only a symptom, so it ranks below its
@@ -74,7 +77,7 @@ extension InstallationPlan {
   /// Returns the combined rollout state of the workloads.
   ///
   /// - Parameter backend: The backend in use, or `nil` if it is unknown.
-  func rolloutState(of metalLB: MetalLB, backend: BGPBackend?) -> RolloutState {
+  func rolloutState(hasSpeakers: Bool, backend: BGPBackend? = nil) -> RolloutState {
     func deployment(_ name: String) -> RolloutState.Workload {
       .deployment(name, snapshot.deployments[name])
     }
@@ -82,7 +85,7 @@ extension InstallationPlan {
       .daemonSet(name, snapshot.daemonSets[name])
     }
     var workloads = [deployment(ComponentName.controller)]
-    if metalLB.runsSpeakers { workloads.append(daemonSet(ComponentName.speaker)) }
+    if hasSpeakers { workloads.append(daemonSet(ComponentName.speaker)) }
     if snapshot.daemonSets[ComponentName.speakerImage] != nil {
       workloads.append(daemonSet(ComponentName.speakerImage))
     }
@@ -166,9 +169,37 @@ extension InstallationPlan {
 }
 
 extension MetalLBConditions.Problem {
+  /// Returns the problem to report if inputs cannot be read, or `nil` if there are no failures.
+  static func unreadableInput(_ failures: [ReadFailure], effect: Effect? = nil) -> Self? {
+    guard let first = failures.first else { return nil }
+    let causes = failures.map(\.description).joined(separator: "; ")
+    var problem = Self(
+      reason: .unreadableInput, message: "\(causes); what runs is left unchanged; \(first.advice)")
+    problem.effect = effect ?? first.effect
+    return problem
+  }
+
   /// Returns the problem to report if a reconcile fails.
   static func failure(_ error: any Error) -> Self {
     let reason = MetalLBReason.failedToSync
     return Self(reason: reason, message: "\(reason.rawValue): \(error.plainText)")
+  }
+}
+
+extension ReadFailure {
+  fileprivate var effect: MetalLBConditions.Problem.Effect {
+    switch self {
+    case .notListed, .rejected: .delaysRollout
+    case .undecodable: .blocksRollout
+    }
+  }
+
+  var advice: String {
+    switch self {
+    case .undecodable: "correct the field, or upgrade MetalLB to the version that wrote it"
+    case .rejected(_, let error) where error.isForbidden:
+      "apply the installation manifest again to restore the operator's permissions"
+    case .notListed, .rejected: "the operator keeps retrying"
+    }
   }
 }

@@ -18,7 +18,7 @@ extension InstallationPlan {
 
   /// Whether another installation may have speakers, which may own FRRConfigurations with the same names.
   private var mayHaveOtherSpeakers: Bool {
-    !snapshot.isPlatformKnown || snapshot.platformInfo.otherSpeakerDaemonSet != nil
+    !snapshot.hasScannedDaemonSets || snapshot.platformInfo.otherSpeakerDaemonSet != nil
   }
 
   /// Records the namespaces that need to be cleaned up, and deletes the speakers' FRRConfigurations now if they must be
@@ -105,8 +105,6 @@ extension InstallationPlan {
       {
         try delete(object, .unusedFRRConfiguration)
       }
-    } catch let error as KubernetesError where error.isNotFound {
-      // frr-k8s was never installed.
     } catch let error as KubernetesError where error.isForbidden {
       skippedWrites[ObjectKey(FRRConfiguration.resource, "metallb-*", namespace: namespace)] =
         error.description

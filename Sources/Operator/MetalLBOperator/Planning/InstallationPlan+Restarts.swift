@@ -120,8 +120,11 @@ extension InstallationPlan {
   ///
   /// - Returns: The key of the ConfigMap if another application's object has its name, and otherwise nothing.
   mutating func applyWebhookServerSettings() throws -> [ObjectKey] {
+    let stored = snapshot.objects[snapshot.key(ConfigMap.resource, ObjectName.tlsConfigMap)]
+    let storedOwner = snapshot.cluster.isComplete ? nil : stored?.metadata.ownerReferences.first
     let rendered = try TLSSettings.configMap(
-      environment.tls, namespace: environment.namespace, owner: snapshot.cluster.operatorDeployment)
+      environment.tls, namespace: environment.namespace,
+      owner: snapshot.cluster.operatorDeployment ?? storedOwner)
     let conflicts = try snapshot.nameConflicts(of: [rendered])
     guard conflicts.isEmpty else { return conflicts }
     try apply(rendered)

@@ -70,8 +70,15 @@ extension InstallationPlan {
     var input = RenderingInput(
       metalLB: metalLB, environment: environment, platform: cluster.platform,
       backend: backend, apiServerPorts: cluster.apiServerPorts,
-      clusterScopedOwner: history.clusterOwner ?? cluster.clusterOwner)
-    input.hasFloatingIPHooks = snapshot.hasFloatingIPHooks
+      clusterScopedOwner: history.clusterOwner ?? snapshot.clusterOwner)
+    // The network policy keeps allowing a destination while its source cannot be read.
+    let policy = snapshot.objects[snapshot.key(NetworkPolicy.resource, ComponentName.controller)]
+    let allowed = policy.map { ControllerEgress(policy: $0.value) }
+    input.hasFloatingIPHooks =
+      snapshot.hasFloatingIPHooks ?? allowed?.allowsFloatingIPHooks ?? false
+    if !cluster.areAPIServerPortsKnown, let allowed {
+      input.apiServerPorts = environment.apiServerPorts(discovered: allowed.apiServerPorts)
+    }
     input.takesOverController = try isTakingOverController()
     input.supportsAdmissionPolicies = snapshot.unservedKinds.isDisjoint(with: [
       NodeFailure.policy, NodeFailure.policyBinding,

@@ -70,7 +70,10 @@ extension InstallationPlan {
   }
 
   private func unmanagedWorkload(_ kind: ResourceKind, _ name: String) throws -> ExistingWorkload? {
-    try snapshot.unmanagedObject(kind, name).flatMap { ExistingWorkload(name, $0.value) }
+    guard let object = try snapshot.unmanagedObject(kind, name) else { return nil }
+    // A template that cannot be decoded may have settings that a takeover would lose.
+    _ = try object.value[path: ["spec", "template"]]?.decode(PodTemplateSpec.self)
+    return ExistingWorkload(name, object.value)
   }
 
   /// Creates the gossip Secret before the speaker DaemonSet, so that the first Pods can mount it. If the Secret is
@@ -126,7 +129,7 @@ extension InstallationPlan {
       }
       + SupersededBindings.clusterRoleBindings.map { ObjectKey(ClusterRoleBinding.resource, $0) }
     try removeLeftovers(keys) { [snapshot] key, binding in
-      let subjects = (try? binding.value["subjects"]?.decode([Subject].self)) ?? []
+      let subjects = try binding.value["subjects"]?.decode([Subject].self) ?? []
       let isForComponents = subjects.allSatisfy {
         $0.kind == "ServiceAccount" && ($0.namespace ?? key.name.namespace) == namespace
           && [ComponentName.controller, ComponentName.speaker].contains($0.name)

@@ -37,7 +37,26 @@ struct InstallationPlan: Sendable {
   init(_ snapshot: InstallationSnapshot) {
     self.snapshot = snapshot
     history = snapshot.history
-    let metalLB = snapshot.metalLB.flatMap { $0.metadata.deletionTimestamp == nil ? $0 : nil }
+    switch snapshot.metalLB {
+    case .present(let metalLB):
+      plan(for: metalLB.metadata.deletionTimestamp == nil ? metalLB : nil)
+    case .absent: plan(for: nil)
+    case .unknown(let failure):
+      // Nothing is changed. An undecodable resource still has a status in which to report that.
+      conditions = MetalLBConditions(
+        rollout: rolloutState(hasSpeakers: snapshot.daemonSets[ComponentName.speaker] != nil),
+        problem: .unreadableInput([failure]), isPlatformKnown: false)
+    }
+  }
+
+  /// - Parameter metalLB: The resource to install, or `nil` if it is being deleted or is proven to be absent.
+  private mutating func plan(for metalLB: MetalLB?) {
+    if let failure = snapshot.workloadFailure {
+      guard let metalLB else { return }
+      return report(
+        metalLB, rollout: rolloutState(hasSpeakers: metalLB.runsSpeakers),
+        problem: .unreadableInput([failure]))
+    }
     do {
       let restart = try restartStalePods()
       if let metalLB {
@@ -60,7 +79,7 @@ struct InstallationPlan: Sendable {
     guard invalid.isEmpty else {
       let text = invalid.map(\.description).joined(separator: "; ")
       return report(
-        metalLB, rollout: rolloutState(of: metalLB, backend: nil),
+        metalLB, rollout: rolloutState(hasSpeakers: metalLB.runsSpeakers),
         problem: .init(reason: .invalidSpec, message: text))
     }
     guard try !isDeletionUnobserved(of: metalLB) else { return }
@@ -76,7 +95,7 @@ struct InstallationPlan: Sendable {
     guard environmentProblems.isEmpty else {
       let text = environmentProblems.joined(separator: "; ")
       return report(
-        metalLB, rollout: rolloutState(of: metalLB, backend: backend),
+        metalLB, rollout: rolloutState(hasSpeakers: metalLB.runsSpeakers, backend: backend),
         problem: .init(reason: .invalidEnvironment, message: text))
     }
     try installFRRK8sCRDs(for: backend)
@@ -108,7 +127,7 @@ struct InstallationPlan: Sendable {
   /// Returns whether the MetalLB resource was deleted with `--cascade=orphan`. All objects then stay until the user has
   /// deleted the controller and the speakers.
   private func areWorkloadsOrphaned() throws -> Bool {
-    if snapshot.metalLB?.metadata.finalizers.contains("orphan") == true { return true }
+    if snapshot.metalLB.ifPresent?.metadata.finalizers.contains("orphan") == true { return true }
     // The cached workloads may still have the owner reference that the garbage collector has removed.
     return try [ComponentName.controller, ComponentName.speaker].compactMap(snapshot.workload)
       .contains { try snapshot.storedObject($0.key)?.isOwnedByMetalLB == false }

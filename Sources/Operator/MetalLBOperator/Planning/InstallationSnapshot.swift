@@ -1,3 +1,4 @@
+import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
@@ -16,29 +17,34 @@ struct InstallationSnapshot: Sendable {
   var history = InstallationHistory()
 
   /// The MetalLB resource, even if it is being deleted.
-  var metalLB: MetalLB?
+  var metalLB = Presence<MetalLB>.unknown(.notListed(MetalLB.resource))
   /// The objects with the inventory label.
   private(set) var objects: [ObjectKey: LiveObject] = [:]
   /// The decoded DaemonSets of ``objects``, keyed by name.
   private(set) var daemonSets: [String: DaemonSet] = [:]
   /// The decoded Deployments of ``objects``, keyed by name.
   private(set) var deployments: [String: Deployment] = [:]
+  /// The DaemonSets and Deployments of ``objects`` that cannot be decoded.
+  private var undecodableWorkloads: [ObjectKey: ReadFailure] = [:]
   /// The content that this process last applied to each object.
   var lastApplied: [ObjectKey: RenderedObject] = [:]
-  /// The owned kinds that the API server does not serve.
-  var unservedKinds: Set<ResourceKind> = []
-  /// The optional kinds whose objects have not been listed yet.
-  var unlistedKinds: Set<ResourceKind> = []
+  /// Whether the owned kinds can be read.
+  var availability: [ResourceKind: Availability] = [:]
+  /// The reasons why AddressPools cannot be read.
+  var addressPoolFailures: [ReadFailure] = []
   /// A message for each object that another client keeps changing or deleting.
   var writeConflicts: [String] = []
   /// The ServiceAccounts in the operator's namespace, or `nil` if they cannot be read.
   var serviceAccounts: [ServiceAccount]?
   /// The names of the installed CRDs that lack fields of this version.
   var outdatedCRDs: [String] = []
-  var hasFloatingIPHooks = false
+  /// Whether an L2Advertisement has a floating IP hook, or `nil` if that is unknown.
+  var hasFloatingIPHooks: Bool? = false
   var platformInfo = PlatformInfo()
   /// Whether ``platformInfo`` is the result of a scan.
   var isPlatformKnown = true
+  /// Whether the scan has included the DaemonSets of all namespaces.
+  var hasScannedDaemonSets = true
   var speakerReports = SpeakerReports()
   /// The error message from the last attempt to write the ConfigMap `config`, or `nil` if it succeeded.
   var configMapWriteFailure: String?
@@ -53,13 +59,65 @@ struct InstallationSnapshot: Sendable {
 
   var environment: OperatorEnvironment { options.environment }
 
+  /// The owned kinds that the cluster is confirmed not to have.
+  var unservedKinds: Set<ResourceKind> {
+    Set(availability.filter { $0.value == .notInstalled }.keys)
+  }
+
+  /// The reason why a workload may exist although ``workload(_:)`` does not return it.
+  var workloadFailure: ReadFailure? {
+    for kind in [DaemonSet.resource, Deployment.resource] {
+      if let error = availability[kind]?.rejection { return .rejected(kind, error) }
+    }
+    return undecodableWorkloads.min { $0.key.name < $1.key.name }?.value
+  }
+
+  /// The owner for cluster-scoped objects. While it is uncertain, the objects keep the owner that they have.
+  var clusterOwner: OwnerReference? {
+    guard !cluster.isComplete else { return cluster.clusterOwner }
+    let clusterScoped = objects.filter { !$0.key.resource.isNamespaced }.values
+    return clusterScoped.flatMap(\.metadata.ownerReferences).first ?? cluster.clusterOwner
+  }
+
+  init(
+    options: OperatorOptions, cluster: ClusterInfo, now: ContinuousClock.Instant,
+    wallClock: Timestamp
+  ) {
+    self.options = options
+    self.cluster = cluster
+    self.now = now
+    self.wallClock = wallClock
+  }
+
   /// Stores an object with the inventory label, or removes it if `object` is `nil`.
   mutating func setObject(_ object: LiveObject?, for key: ObjectKey) throws {
     objects[key] = object
-    if key.resource == DaemonSet.resource {
-      daemonSets[key.name.name] = try object?.value.decode(DaemonSet.self)
-    } else if key.resource == Deployment.resource {
-      deployments[key.name.name] = try object?.value.decode(Deployment.self)
+    undecodableWorkloads[key] = nil
+    do {
+      if key.resource == DaemonSet.resource {
+        daemonSets[key.name.name] = try object?.value.decode(DaemonSet.self)
+      } else if key.resource == Deployment.resource {
+        deployments[key.name.name] = try object?.value.decode(Deployment.self)
+      }
+    } catch {
+      undecodableWorkloads[key] = try object.map {
+        let encoded = try EncodedObject(parsing: $0.value.jsonBytes)
+        return .undecodable(UndecodableObject(encoded, kind: key.resource, error: error))
+      }
+    }
+  }
+
+  /// Applies OpenShift's cluster-wide TLS settings. While they are unknown, the settings that were last rendered stay in
+  /// effect, unless the environment has its own. Call this after storing the objects.
+  mutating func setClusterTLS(_ tls: Presence<OperatorEnvironment.TLSOptions>) {
+    switch tls {
+    case .present(let tls): options.environment.tls = tls
+    case .absent: break
+    case .unknown:
+      guard environment.tls == OperatorEnvironment.TLSOptions() || cluster.tls != nil else { break }
+      let rendered = objects[key(ConfigMap.resource, ObjectName.tlsConfigMap)]
+      options.environment.tls =
+        rendered.map { TLSSettings.options(in: $0.value) } ?? cluster.tls ?? environment.tls
     }
   }
 
@@ -114,7 +172,7 @@ struct InstallationSnapshot: Sendable {
       let key = ObjectKey(object)
       do {
         return try storedObject(key)?.isReplaceable(by: object) == false ? key : nil
-      } catch let error as KubernetesError where error.isForbidden && key.isBestEffort {
+      } catch let error as KubernetesError where key.isBestEffort && !error.isTransient {
         return nil
       } catch is KubernetesError where key.isOptional && !key.belongsToOperator {
         return nil

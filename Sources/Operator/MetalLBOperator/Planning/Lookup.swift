@@ -1,3 +1,4 @@
+import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
@@ -22,6 +23,7 @@ enum Lookup: Sendable, Hashable {
 
   /// The response to a lookup. Only the field that corresponds to the lookup is set.
   struct Response: Sendable {
+    /// The object, or `nil` if it is proven not to exist.
     var object: LiveObject?
     var pods: [Pod] = []
     var node: Node?
@@ -40,13 +42,16 @@ extension InstallationSnapshot {
   /// Returns the recorded result. If a kind cannot be listed, a request for one object would probably stall the
   /// reconcile, so its lookup fails immediately.
   private func result(of lookup: Lookup) -> Result<Lookup.Response, KubernetesError>? {
-    guard case .object(let key) = lookup, unlistedKinds.contains(key.resource) else {
-      return lookupResults[lookup]
+    guard case .object(let key) = lookup else { return lookupResults[lookup] }
+    switch availability[key.resource] {
+    case .notListed:
+      return .failure(
+        KubernetesError(
+          .timeout, request: "list \(key.resource.plural)",
+          detail: "the API server has not returned the list yet"))
+    case .notInstalled: return .success(Lookup.Response())
+    case .listed, .rejected, nil: return lookupResults[lookup]
     }
-    return .failure(
-      KubernetesError(
-        .timeout, request: "list \(key.resource.plural)",
-        detail: "the API server has not returned the list yet"))
   }
 
   /// Throws ``IncompleteError`` unless the snapshot has the results of all `lookups`.
@@ -64,11 +69,7 @@ extension InstallationSnapshot {
 
   /// Returns an object as it was read from the API server, or `nil` if it does not exist.
   func storedObject(_ key: ObjectKey) throws -> LiveObject? {
-    do {
-      return try response(to: .object(key)).object
-    } catch let error as KubernetesError where error.isNotFound {
-      return nil
-    }
+    try response(to: .object(key)).object
   }
 
   func pods(matching selector: String) throws -> [Pod] {

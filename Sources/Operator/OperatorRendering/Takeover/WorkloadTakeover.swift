@@ -55,7 +55,7 @@ package struct WorkloadTakeover: Sendable {
     of workloads: [ExistingWorkload], excludedInterfaces: ConfigMap?, by input: RenderingInput
   ) throws {
     self.input = input
-    suggestedSpec = input.spec
+    suggestedSpec = input.metalLB.spec ?? MetalLB.Spec()
     // Compare the controller last, so that its value wins if the workloads have different values for a shared field.
     // The controller takes precedence because it assigns the addresses.
     for old in workloads.sorted(by: { $0.isSpeaker && !$1.isSpeaker }) where !old.isManaged {
@@ -404,7 +404,7 @@ package struct WorkloadTakeover: Sendable {
   private mutating func suggest<Value>(
     _ field: WritableKeyPath<MetalLB.Spec, Value?>, _ path: String, value: Value
   ) -> LostSetting.Remediation? {
-    let current = input.spec[keyPath: field]
+    let current = (input.metalLB.spec ?? MetalLB.Spec())[keyPath: field]
     guard case .none = current else { return nil }
     suggestedSpec[keyPath: field] = value
     return .field("spec.\(path)")

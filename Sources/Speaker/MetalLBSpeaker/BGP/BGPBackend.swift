@@ -26,6 +26,9 @@ protocol BGPBackend: Sendable {
   func bfdChanged(peer: String, to change: PathChange)
   /// Signals that the routes of every Service have been set.
   func completeInitialRoutes()
+  /// Signals that all routes have been set except for those that depend on unreadable configuration. They may be
+  /// announced, but must not replace the routes of a previous speaker.
+  func acceptPartialRoutes()
   /// Returns the peers that each Service is advertised to. A peer counts if at least one of the Service's routes is
   /// advertised to it.
   func peers(receivingRoutesFrom sources: [RouteSource]) async -> [RouteSource: Set<String>]
@@ -42,6 +45,7 @@ protocol BGPBackend: Sendable {
 extension BGPBackend {
   var configurationProblems: [ConfigurationProblem] { [] }
   var writesSessionStates: Bool { false }
+  func acceptPartialRoutes() {}
 }
 
 extension BGPDaemon: BGPBackend {

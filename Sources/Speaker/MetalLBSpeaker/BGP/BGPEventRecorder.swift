@@ -3,6 +3,7 @@ import BGP
 import ClusterConfiguration
 import ControllerRuntime
 import KubernetesAPI
+import KubernetesClient
 import MetalLBAPI
 import NetworkAddresses
 
@@ -21,7 +22,7 @@ struct BGPEventRecorder: Sendable {
         announcement.ignoredEntries != change.previousOutcome?.announcement?.ignoredEntries
       {
         announcementRecorder.recordIgnoredLoadBalancerIngress(
-          announcement.ignoredEntries, for: name, on: services[name])
+          announcement.ignoredEntries, for: name, on: services.lookup(name).ifPresent)
       }
       let removed = old.filter { !new.contains($0) }
       if !removed.isEmpty {
@@ -45,12 +46,12 @@ struct BGPEventRecorder: Sendable {
   }
 
   func recordNodeAssigned(for name: NamespacedName) {
-    announcementRecorder.recordNodeAssigned(on: services[name])
+    announcementRecorder.recordNodeAssigned(on: services.lookup(name).ifPresent)
   }
 
   /// Records why this node cannot announce a Service.
   func recordFailure(_ message: String, for name: NamespacedName) {
-    announcementRecorder.recordFailure(message, on: services[name])
+    announcementRecorder.recordFailure(message, on: services.lookup(name).ifPresent)
   }
 
   /// Records the aggregates that were replaced by host routes.
@@ -68,7 +69,7 @@ struct BGPEventRecorder: Sendable {
       switch aggregate.reason {
       case .localPolicy:
         announcementRecorder.record(
-          .warning, .notAggregated, aggregate.explanation, on: services[name])
+          .warning, .notAggregated, aggregate.explanation, on: services.lookup(name).ifPresent)
       case .containsNodeAddresses:
         record(.warning, .notAggregated, aggregate.explanation, on: aggregate.advertisement)
       }

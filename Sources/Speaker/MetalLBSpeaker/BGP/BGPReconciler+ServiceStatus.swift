@@ -73,9 +73,12 @@ extension BGPReconciler {
       let peers = reconciler.state.withLock { $0.advertisedPeers[service] }
       guard !isShuttingDown else { return .unknown }
       guard let isAnnounced else {
-        return reconciler.informers.services.store[service] == nil ? .absent : .unknown
+        return reconciler.informers.services.store.lookup(service).isAbsent ? .absent : .unknown
       }
-      guard isAnnounced, peers?.isEmpty != true else { return .absent }
+      guard isAnnounced, peers?.isEmpty != true else {
+        let isDeleted = reconciler.informers.services.store.lookup(service).isAbsent
+        return isDeleted || reconciler.core.configurationComplete.isOpen ? .absent : .unknown
+      }
       guard let peers else { return .unknown }
       return .present(
         ServiceBGPStatus.Status(

@@ -17,7 +17,7 @@ extension BGPReconciler {
       -> NodeStatusWriter<BGPSessionState>.DesiredStatus
     {
       guard let peer = reconciler.peers.first(where: { $0.sessionKey == subject }) else {
-        return .absent
+        return reconciler.core.configurationComplete.isOpen ? .absent : .unknown
       }
       guard var status = reconciler.sessionStatus(of: peer) else { return .unknown }
       // The CRD that comes with frr-k8s prunes the extensions, so the stored status would never match.

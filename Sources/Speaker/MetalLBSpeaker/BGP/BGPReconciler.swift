@@ -139,6 +139,17 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
 
   func completeInitialRoutes() {
     backend.completeInitialRoutes()
+    startStatusWriters()
+    serviceStatusWriter.scheduleExistingObjects()
+    sessionStateWriter?.scheduleExistingObjects()
+  }
+
+  func acceptPartialRoutes() {
+    backend.acceptPartialRoutes()
+    startStatusWriters()
+  }
+
+  private func startStatusWriters() {
     serviceStatusWriter.start(source: ServiceStatusSource(reconciler: self))
     sessionStateWriter?.start(source: SessionStateSource(reconciler: self))
     sessionChanges.send(())

@@ -43,7 +43,9 @@ struct FRRK8sTakeover: Sendable {
     do {
       let name = "metallb-\(options.nodeName)"
       let found = try await client.list(
-        FRRConfiguration.self, options: ListOptions(fieldSelector: "metadata.name=\(name)"))
+        FRRConfiguration.resource, namespace: nil,
+        options: ListOptions(fieldSelector: "metadata.name=\(name)")
+      ) { FRRConfiguration(metadata: try $0.metadata(), spec: nil) }
       let others = found.items.filter { $0.metadata.namespace != options.frrK8sNamespace }
       for object in others {
         logger.info(
@@ -51,10 +53,13 @@ struct FRRK8sTakeover: Sendable {
         try await client.delete(object)
       }
       return !others.isEmpty
-    } catch let error as KubernetesError where error.isNotFound {
-      // frr-k8s was never installed.
-      return false
     } catch {
+      if let error = error as? KubernetesError,
+        await client.provesAbsence(error, of: FRRConfiguration.resource)
+      {
+        // frr-k8s was never installed.
+        return false
+      }
       logger.warning(
         "cannot determine whether frr-k8s is advertising routes for this node",
         metadata: [LogKey.error: "\(error.plainText)"])

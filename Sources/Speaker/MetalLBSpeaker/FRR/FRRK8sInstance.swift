@@ -87,6 +87,7 @@ final class FRRK8sInstance: FRRInstance {
       // The status also contains the running configuration, which changes all the time.
       Watch(nodeStates) { $0.old?.lastError != $0.new?.lastError ? .resync : nil }.optional,
       Watch(sessionStates, waitsForSync: false) { _ in .sessions },
+      Watch { [sessionStates] enqueue in sessionStates.onReadabilityChange { enqueue(.sessions) } },
     ]
   }
 
@@ -94,18 +95,36 @@ final class FRRK8sInstance: FRRInstance {
     // Before the informer has synced, the list of sessions may be incomplete.
     try await cancelWhenGracefulShutdown { [sessionStates] in try await sessionStates.waitForSync()
     }
-    guard sessionStates.unavailableError == nil else { return nil }
-    return sessionStates.store.values.compactMap { FRRSessionState($0) }
+    guard sessionStates.store.availability == .listed else { return nil }
+    return sessionStates.store.list().ifComplete?.compactMap { FRRSessionState($0) }
+  }
+
+  func mayHavePeers() -> Bool {
+    switch configurations.store.lookup(configurationName) {
+    case .present(let object): object.spec?.bgp?.routers?.isEmpty == false
+    case .absent: false
+    case .unknown: true
+    }
+  }
+
+  /// The object to update, or nil to create one. If it exists after all, that creation fails without harm.
+  private var liveConfiguration: FRRConfiguration? {
+    // The speaker replaces the whole spec, so the current metadata is enough to repair an undecodable object.
+    guard let undecodable = configurations.store.undecodableObjects.first else {
+      return configurations.store.lookup(configurationName).ifPresent
+    }
+    return FRRConfiguration(metadata: undecodable.metadata, spec: nil)
   }
 
   func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome {
-    let labels = nodes[NamespacedName(namespace: "", name: node)]?.metadata.labels
+    let labels = nodes.nodeOrStandIn(named: node)?.metadata.labels
     let spec = configuration.frrK8sSpec(
       hostname: labels?["kubernetes.io/hostname"] ?? node, passwords: passwordSource)
-    let live = configurations.store[configurationName]
+    let live = liveConfiguration
     let current = live.flatMap { currentSpec(of: $0) }
     // The error in FRRNodeState may still refer to the previous spec. If so, frr-k8s updates the error later.
-    let (error, now) = (nodeStates.store.values.first?.lastError, time.now)
+    let error = nodeStates.store.list().partial.first?.lastError
+    let now = time.now
     let choice = state.withLock {
       $0.rollbackPolicy.chooseSpec(spec, current: current, errorMessage: error, now: now)
     }
@@ -118,11 +137,9 @@ final class FRRK8sInstance: FRRInstance {
   }
 
   func removeConfiguration() async throws {
-    do {
+    try await client.unlessAbsent(FRRConfiguration.resource) {
       try await client.delete(
         FRRConfiguration.self, configurationName.name, namespace: configurationName.namespace)
-    } catch let error as KubernetesError where error.isNotFound {
-      return
     }
   }
 

@@ -26,9 +26,14 @@ extension FRRReconciler {
   func reconcileConfiguration() async throws -> ReconcileResult {
     let snapshot = state.withLock { $0 }
     let isShuttingDown = snapshot.shutdownMode != nil
-    guard isShuttingDown || snapshot.peers != nil && snapshot.hasInitialRoutes,
-      !shutdownComplete.isOpen
+    let hasRoutes = snapshot.hasInitialRoutes || snapshot.hasPartialRoutes
+    guard isShuttingDown || snapshot.peers != nil && hasRoutes, !shutdownComplete.isOpen
     else { return .done }
+    if !isShuttingDown, !snapshot.hasInitialRoutes {
+      // FRR may still be starting, or may restart without its configuration.
+      guard !frr.mayHavePeers() else { return .requeue(after: Self.startupRetryInterval) }
+      state.withLock { $0.hasInitialRoutes = true }
+    }
     let delay = snapshot.lastApplyTime.map { $0 + frr.minimumApplyInterval - time.now } ?? .zero
     if delay > .zero, !isShuttingDown { return .requeue(after: delay) }
     if snapshot.shutdownMode == .withdraw {

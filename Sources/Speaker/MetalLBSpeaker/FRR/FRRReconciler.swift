@@ -18,7 +18,8 @@ import Timekeeping
 /// ```
 ///
 /// FRR keeps its configuration while no speaker is running. A new speaker therefore waits until its first configuration
-/// is complete before applying it, so that sessions stay up.
+/// is complete before applying it, so that sessions stay up. If part of it is unreadable, the rest is applied only to an
+/// FRR without peers.
 final class FRRReconciler: Reconciler, BGPBackend {
   enum Key: Hashable, Sendable {
     /// The desired configuration may have changed, or a retry is due.
@@ -36,6 +37,8 @@ final class FRRReconciler: Reconciler, BGPBackend {
     var routerID: IPv4Address?
     var routes: AppliedRoutes.Routes = [:]
     var hasInitialRoutes = false
+    /// Whether the routes are as complete as the readable part of the configuration permits.
+    var hasPartialRoutes = false
     var shutdownMode: BGPShutdownMode?
 
     /// The last configuration that FRR accepted. Nil when FRR may have lost it.
@@ -148,6 +151,8 @@ final class FRRReconciler: Reconciler, BGPBackend {
   }
 
   func completeInitialRoutes() { updateStateAndEnqueue { $0.hasInitialRoutes = true } }
+
+  func acceptPartialRoutes() { updateStateAndEnqueue { $0.hasPartialRoutes = true } }
 
   /// Does nothing, because FRR chooses next hops itself.
   func setNodeAndPoolAddresses(_ addresses: NodeAndPoolAddresses) {}

@@ -36,6 +36,8 @@ struct FRRSidecar: FRRInstance {
     FRRSessionStateFile.read(from: reloader.directory, now: time.timeSinceEpoch.components.seconds)
   }
 
+  func mayHavePeers() -> Bool { readSessions()?.isEmpty != true }
+
   func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome {
     try await reloader.apply(configuration.text)
   }

@@ -229,7 +229,7 @@ final class HandoverReconciler: Reconciler {
   private func updateServices(_ rules: inout Rules, view: SpeakerView) {
     var keys = state.withLock { exchange(&$0.changedServices, with: []) }
     if view.configuration != rules.lastView?.configuration {
-      keys.formUnion(nftables.informers.services.store.keys)
+      keys.formUnion(nftables.informers.readableServices)
     }
     var hasChanges = view != rules.lastView
     for key in keys {

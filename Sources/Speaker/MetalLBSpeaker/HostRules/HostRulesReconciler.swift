@@ -2,6 +2,7 @@ import ClusterConfiguration
 import ControllerRuntime
 import HostRules
 import KubernetesAPI
+import KubernetesClient
 import LinuxNetwork
 import Logging
 import NetworkAddresses
@@ -56,7 +57,7 @@ final class HostRulesReconciler: Reconciler {
 
   private func updateHostRules(for key: NamespacedName) {
     guard core.view != nil else { return }
-    let service = nftables.informers.services.store[key].flatMap { service in
+    let service = nftables.informers.services.store.lookup(key).ifPresent.flatMap { service in
       HostedService(
         service, core.snapshot(of: key), isAnnounced: core.isAnnounced(key),
         node: node)
@@ -70,7 +71,7 @@ final class HostRulesReconciler: Reconciler {
       _ = try await time.withTimeout(Self.initialSyncTimeout) { [core] in
         try await cancelWhenGracefulShutdown { try await core.started.wait() }
       }
-      for name in nftables.informers.services.store.keys { updateHostRules(for: name) }
+      for name in nftables.informers.readableServices { updateHostRules(for: name) }
       state.withLock { $0.isLoaded = true }
     }
     if let failure = nftables.dataPlane.current?.icmpRepliesFailure {

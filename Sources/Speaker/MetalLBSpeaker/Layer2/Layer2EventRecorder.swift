@@ -2,6 +2,7 @@ import Announcement
 import ControllerRuntime
 import CoreMetrics
 import KubernetesAPI
+import KubernetesClient
 import Layer2
 import Layer2Transport
 import Logging
@@ -35,7 +36,7 @@ struct Layer2EventRecorder: Sendable {
 
   /// Reports a change in this node's announcement of a Service.
   func record(_ change: Layer2Ownership.Change, of key: NamespacedName) {
-    let service = services[key]
+    let service = services.lookup(key).ifPresent
     announcementRecorder.updateAnnouncedMetric(
       for: key, from: change.previousAddresses, to: change.addresses)
     switch change.outcome {
@@ -92,7 +93,7 @@ struct Layer2EventRecorder: Sendable {
     announcementRecorder.record(
       .warning, .splitBrain,
       "node \"\(node)\" stopped announcing: node \"\(leader)\", which was considered dead, is announcing the same addresses and takes precedence",
-      on: services[key])
+      on: services.lookup(key).ifPresent)
   }
 
   /// Counts a move to this node. An address that several Services share counts only once.
@@ -156,7 +157,9 @@ struct Layer2EventRecorder: Sendable {
         LogKey.event: "\(reason.rawValue)", LogKey.ips: "\(claim.address)",
         LogKey.mac: "\(claim.macAddress)", LogKey.interface: "\(claim.interface)",
       ])
-    for key in keys { announcementRecorder.record(.warning, reason, message, on: services[key]) }
+    for key in keys {
+      announcementRecorder.record(.warning, reason, message, on: services.lookup(key).ifPresent)
+    }
   }
 
   // MARK: Probes
@@ -214,7 +217,7 @@ struct Layer2EventRecorder: Sendable {
       announcementRecorder.record(
         .warning, .serviceWithdrawn,
         "no longer announced from node \"\(node)\": its speaker is shutting down and no other speaker is running",
-        on: services[key])
+        on: services.lookup(key).ifPresent)
     }
     if !announced.isEmpty {
       announcementRecorder.logger.info(

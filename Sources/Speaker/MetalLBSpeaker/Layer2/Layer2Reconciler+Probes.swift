@@ -2,6 +2,7 @@ import Announcement
 import CompactCollections
 import ControllerRuntime
 import KubernetesAPI
+import KubernetesClient
 import Layer2
 import Layer2Transport
 import NetworkAddresses
@@ -52,7 +53,7 @@ extension Layer2Reconciler {
       return .requeue(after: Self.kernelPollInterval)
     }
     let kernel = backend.kernelAddresses
-    for service in informers.services.store.snapshot.values.map(\.info)
+    for service in informers.services.store.list().partial.map(\.info)
     where service.isLoadBalancer && service.loadBalancerClass == informers.handledLoadBalancerClass
     {
       for address in service.addresses {

@@ -1,6 +1,8 @@
 import Announcement
+import ClusterConfiguration
 import ControllerRuntime
 import KubernetesAPI
+import KubernetesClient
 import MetalLBAPI
 import NetworkAddresses
 import Synchronization
@@ -17,10 +19,10 @@ extension Layer2Reconciler: NodeStatusSource {
   func desiredStatus(of service: NamespacedName) -> NodeStatusWriter<ServiceL2Status>.DesiredStatus
   {
     let now = time.now
-    let exists = informers.services.store[service] != nil
+    let mayExist = !informers.services.store.lookup(service).isAbsent
     let (status, conflicts, addresses) = core.read { machine in
       (
-        machine.layer2.desiredStatus(of: service, exists: exists, now: now),
+        machine.layer2.desiredStatus(of: service, exists: mayExist, now: now),
         machine.layer2.conflicts(of: service, now: now), machine.layer2.addresses(of: service)
       )
     }
@@ -35,9 +37,20 @@ extension Layer2Reconciler: NodeStatusSource {
     case .standby(let terms):
       return .present(
         ServiceL2Status.makeStandbyStatus(for: service, node: node, terms: terms))
-    case .absent: return .absent
+    case .absent:
+      guard mayExist, !core.configurationComplete.isOpen else { return .absent }
+      // The Service's pool or advertisement may be among the unreadable objects.
+      let eligible = try? core.snapshot(of: service).eligibility.get()
+      let isAdvertised = eligible?.pool.l2Advertisements.isEmpty == false
+      let hasRecord = statusCache.objects(for: service).contains(where: mayNeedRecord)
+      return isAdvertised && !hasRecord ? .absent : .unknown
     case .unchanged: return .unknown
     }
+  }
+
+  /// Returns whether an object records owners for a pool or an advertisement that this speaker may be unable to read.
+  private func mayNeedRecord(_ object: ServiceL2Status) -> Bool {
+    !core.configurationComplete.isOpen && AddressOwners.Record(object)?.terms != nil
   }
 
   /// Returns the previous owner of a Service that this node announces. If the Service moved here when this speaker
@@ -68,15 +81,20 @@ extension Layer2Reconciler: NodeStatusSource {
   func cleanupAction(
     for object: ServiceL2Status, subject service: NamespacedName
   ) -> NodeStatusWriter<ServiceL2Status>.CleanupAction {
-    guard core.read({ $0.layer2.owners.recordsOwners(for: service) }) else { return .delete }
+    guard core.read({ $0.layer2.owners.recordsOwners(for: service) }) else {
+      return mayNeedRecord(object) ? .checkLater : .delete
+    }
     guard let record = AddressOwners.Record(object) else { return .checkLater }
     guard core.read({ $0.layer2.owners.isOutdated(record, for: service) }) else {
       return .keep
     }
     // Do not delete the status object of a ready node. Normally, that node deletes the object itself. If the node
     // is only partitioned, it needs the ownership record when it returns.
-    let node = informers.node(named: record.node)
-    return node?.isReady == true ? .checkLater : .delete
+    switch informers.nodes.store.lookup(name: record.node) {
+    case .present(let node): return node.isReady ? .checkLater : .delete
+    case .absent: return .delete
+    case .unknown: return .checkLater
+    }
   }
 
   /// Writes the final status objects before the process exits.

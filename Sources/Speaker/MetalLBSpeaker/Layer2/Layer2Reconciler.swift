@@ -47,6 +47,8 @@ final class Layer2Reconciler: Reconciler {
   /// Opens once the backend has read the interfaces.
   let interfacesLoaded = Latch()
   let moveHistory: Mutex<Layer2MoveHistory>
+  /// Opens once the status objects have been listed, or are known to be forbidden or not installed.
+  private let statusAccessKnown = Latch()
   private let gossip: SpeakerGossip
 
   init(
@@ -67,7 +69,7 @@ final class Layer2Reconciler: Reconciler {
     statusWriter = statuses.makeWriter(for: statusCache)
     moveHistory = Mutex(Layer2MoveHistory(startTime: time.wallClock))
     statusCache.informer.onChange { [self] in handleStatusChange($0) }
-    statusCache.informer.onSync { [self] in checkStatusAccess() }
+    statusCache.informer.onReadabilityChange { [self] in checkStatusAccess() }
   }
 
   var backgroundServices: [any ServiceLifecycle.Service] {
@@ -83,18 +85,26 @@ final class Layer2Reconciler: Reconciler {
         try await informer.waitForSync()
       }
     }
-    if !informer.hasSynced, recordsOwners { try await informer.waitForSync() }
-    checkStatusAccess()
+    if !statusAccessKnown.isOpen, recordsOwners { try await statusAccessKnown.wait() }
   }
 
   private var recordsOwners: Bool {
-    informers.services.store.keys.contains { service in
+    informers.readableServices.contains { service in
       core.read { (try? $0.snapshot(of: service).eligibility.get())?.recordsOwners == true }
     }
   }
 
+  /// Evaluates the first conclusive response. After that, the cache has the records, and only failed writes count.
   private func checkStatusAccess() {
-    if statusCache.informer.unavailableError != nil { didLoseAccess() }
+    guard !statusAccessKnown.isOpen else { return }
+    switch statusCache.informer.store.availability {
+    case .notListed: return
+    // The records may exist, so turning Balanced placement off could move addresses.
+    case .rejected(let error) where error.isNotFound: return
+    case .rejected, .notInstalled: didLoseAccess()
+    case .listed: break
+    }
+    statusAccessKnown.open()
   }
 
   func didCompleteInitialSync() {

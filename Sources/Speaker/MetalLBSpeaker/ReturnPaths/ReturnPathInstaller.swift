@@ -13,6 +13,9 @@ struct ReturnPathInstaller: Sendable {
   let settings: ReturnPathSettings
   /// The name of the gateway bridge, if OVN-Kubernetes runs in shared gateway mode.
   var sharedGatewayBridge: String?
+  /// Whether requests may be missing because part of the configuration cannot be read. If so, the paths of the previous
+  /// speaker stay as they are.
+  var mayLackRequests = false
   private var planner: ReturnPathPlanner
   /// The nftables table that this process last wrote.
   private var written: ReturnPathTable?
@@ -44,6 +47,7 @@ struct ReturnPathInstaller: Sendable {
 
     let routing = try RoutingSocket(owner: ReturnPathTable.owner)
     let existing = try routing.entries()
+    if mayLackRequests, written == nil, !existing.isEmpty { return [] }
     var failure: LinuxError?
     let plan = planner.plan(
       installed: ReturnPathTable.installedPaths(in: existing, settings: settings),

@@ -35,12 +35,13 @@ final class ReturnPathReconciler: Reconciler {
   var pathsMayExist: Bool { !installer.withLock(\.isClean) }
 
   func reconcile(_ key: Key) async -> ReconcileResult {
+    let isComplete = core.configurationComplete.isOpen
     // The previous speaker's paths stay until the configuration and the service proxy are known.
     if let dataPlane = nftables.dataPlane.current, let configuration = core.view?.configuration,
       let labels = nftables.informers.node(named: node)?.metadata.labels
     {
       let warnings = await apply(
-        configuration.returnPathRequests(nodeLabels: labels), on: dataPlane)
+        configuration.returnPathRequests(nodeLabels: labels), isComplete: isComplete, on: dataPlane)
       if currentWarnings.withLock({ exchange(&$0, with: warnings) }) != warnings {
         core.configurationChecks.send(())
       }
@@ -48,9 +49,10 @@ final class ReturnPathReconciler: Reconciler {
     return .requeue(after: ReturnPathPlanner.interval)
   }
 
-  func removePaths() async { _ = try? await install([]) }
+  func removePaths() async { _ = try? await install([], isComplete: true) }
 
-  private func apply(_ requests: [ReturnPathRequest], on dataPlane: DataPlane) async
+  private func apply(_ requests: [ReturnPathRequest], isComplete: Bool, on dataPlane: DataPlane)
+    async
     -> [ConfigurationWarning]
   {
     let reason: String
@@ -60,7 +62,7 @@ final class ReturnPathReconciler: Reconciler {
     } else {
       configureInstaller(for: dataPlane)
       do {
-        return try await install(requests)
+        return try await install(requests, isComplete: isComplete)
       } catch {
         reason = (error as? LinuxError).map { HostRulesFailure($0).description } ?? "\(error)"
       }
@@ -82,10 +84,15 @@ final class ReturnPathReconciler: Reconciler {
     }
   }
 
-  private func install(_ requests: [ReturnPathRequest]) async throws -> [ConfigurationWarning] {
+  private func install(_ requests: [ReturnPathRequest], isComplete: Bool) async throws
+    -> [ConfigurationWarning]
+  {
     guard !requests.isEmpty || pathsMayExist else { return [] }
     return try await nftables.run { [self] in
-      try installer.withLock { try $0.update(requests, now: time.now) }
+      try installer.withLock { installer in
+        installer.mayLackRequests = !isComplete
+        return try installer.update(requests, now: time.now)
+      }
     }
   }
 }

@@ -1,3 +1,4 @@
+import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
@@ -54,9 +55,9 @@ final class PlanFixture {
       cluster: ClusterInfo(platform: platform, apiServerPorts: [6443]), now: start + elapsed,
       wallClock: wallClock)
     snapshot.history = history
-    snapshot.metalLB = metalLB
+    snapshot.metalLB = metalLB.map(Presence.present) ?? .absent
     snapshot.platformInfo = platformInfo
-    snapshot.unservedKinds = unservedKinds
+    for kind in unservedKinds { snapshot.availability[kind] = .notInstalled }
     for key in objects.keys { try snapshot.setObject(ownedObject(key), for: key) }
     return snapshot
   }
@@ -111,7 +112,6 @@ final class PlanFixture {
       response.object =
         try key.resource == MetalLB.resource
         ? metalLB.map { try LiveObject($0.jsonValue()) } : objects[key]
-      if response.object == nil { return .failure(KubernetesError(.notFound)) }
     case .pods(let selector):
       response.pods = pods.filter { pod in
         selector.split(separator: ",").allSatisfy { term in

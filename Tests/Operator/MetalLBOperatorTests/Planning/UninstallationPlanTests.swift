@@ -57,8 +57,8 @@ import Testing
     fixture.metalLB = nil
     fixture.restart()
     for var snapshot in [owned, try fixture.snapshot()] {
-      for cached in [owned.metalLB, deleting, nil] {
-        snapshot.metalLB = cached
+      for cached in [owned.metalLB.ifPresent, deleting, nil] {
+        snapshot.metalLB = cached.map(Presence.present) ?? .absent
         try fixture.reconcile(from: snapshot)
         #expect(fixture.steps.isEmpty)
       }
