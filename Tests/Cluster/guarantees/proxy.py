@@ -24,14 +24,15 @@ _LAST_CHUNK = b"0\r\n\r\n"
 class Rule:
     """A fault for a share of the requests whose first line matches.
 
-    `value` is an HTTP status, a delay in seconds, or for the action `edit` a function that changes each object in the response.
+    `value` is an HTTP status or a delay in seconds. For the action `answer`, it is a status and a body. For `edit`, it is a function
+    that changes each object in the response.
     """
 
     action: str
     clients: list
     pattern: str = ""
     share: float = 1
-    value: float | Callable = 0
+    value: float | tuple | Callable = 0
 
     def selects(self, client, line):
         return client in self.clients and re.search(self.pattern, line) and random.random() < self.share
@@ -40,13 +41,15 @@ class Rule:
 class Proxy(contextlib.ExitStack):
     """Forwards plain HTTP/1.1 requests. With `is_dry_run`, the API server checks all writes but does not store them.
 
-    Each client has its own entry in `urls`, in `requests` for their first lines, and in `writes` for its dry runs.
+    Each client has its own entry in `urls`, and in `requests` for their first lines. With `is_dry_run`, `attempts` has the first line
+    and the body of each write, and `writes` has the accepted ones.
     """
 
     def __init__(self, plane, clients, is_dry_run=False):
         super().__init__()
         self.disturbed_requests = 0
         self.requests = {name: [] for name in clients}
+        self.attempts = {name: [] for name in clients}
         self.writes = {name: [] for name in clients}
         self._is_dry_run = is_dry_run
         # The first line of each open watch, by the function that ends the watch.
@@ -147,6 +150,9 @@ class Proxy(contextlib.ExitStack):
                 body = await reader.readexactly(_content_length(head) or 0)
                 line = head.split(b"\r\n")[0].decode()
                 self.requests[name].append(line)
+                is_dry_run = self._is_dry_run and not line.startswith("GET")
+                if is_dry_run:
+                    self.attempts[name].append((line, body))
                 rule = next((rule for rule in list(self._rules) if rule.selects(name, line)), None)
                 action = rule and rule.action
                 self.disturbed_requests += bool(rule)
@@ -155,8 +161,8 @@ class Proxy(contextlib.ExitStack):
                 if action == "reject":
                     writer.write(_rejection(rule.value))
                     continue
-                if action in ("garble", "echo"):
-                    writer.write(_response(200, body if action == "echo" else b"<html>\n"))
+                if action in ("answer", "echo"):
+                    writer.write(_response(200, body) if action == "echo" else _response(*rule.value))
                     continue
                 if action in ("slow", "hold"):
                     await asyncio.sleep(rule.value)
@@ -166,8 +172,11 @@ class Proxy(contextlib.ExitStack):
                         break
                 if action == "edit":
                     head = _accepting_json(head)
-                if self._is_dry_run and not line.startswith("GET"):
+                if is_dry_run:
                     head, body = _as_dry_run(_accepting_json(head), body)
+                # Like kubectl, the commands send no credentials over plain HTTP.
+                if b"\r\nauthorization:" not in head.lower():
+                    head = head.replace(b"\r\n", b"\r\nAuthorization: Bearer admin\r\n", 1)
                 if not server_writer:
                     server_reader, server_writer = await asyncio.open_connection(**self._server)
                     relaying = asyncio.create_task(relay(server_reader))

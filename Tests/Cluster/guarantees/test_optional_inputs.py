@@ -44,7 +44,7 @@ API_FAULTS = {
     "missing": {"action": "reject", "value": 404},
     "forbidden": {"action": "reject", "value": 403},
     "slow": {"action": "hold"},
-    "malformed": {"action": "garble"},
+    "malformed": {"action": "answer", "value": (200, b"<html>\n")},
 }
 PEER = {"myASN": 64500, "peerASN": 64501}
 CONFIGURATION = [

@@ -1,23 +1,19 @@
 """No command treats what it cannot read as absent.
 
 Each command first runs undisturbed, which shows the kinds that it requests. It then runs once for each kind and each way to be
-unreadable. A proxy records the writes instead of storing them, so all runs see the same cluster.
+unreadable. A proxy turns the writes into dry runs, so all runs see the same cluster.
 """
 
 import concurrent.futures
-import contextlib
 import dataclasses
 import functools
-import http.server
 import json
 import re
-import ssl
-import threading
-import urllib.error
-import urllib.request
+from collections.abc import Callable
 
 import pytest
 
+from guarantees.proxy import Proxy, Rule
 from harness import NAMESPACE
 from harness.api import metallb_object, new_object
 from harness.commands import attempt
@@ -57,124 +53,95 @@ SAMPLE = [
     ("install", "l2advertisements", "not served"),
     ("uninstall", "daemonsets", "not served"),
 ]
-RESOURCE_PATH = re.compile(r"/(?:api|apis/[^/]+)/[^/]+/(?:namespaces/[^/]+/)?([^/?]+)")
+RESOURCE_PATH = re.compile(r" /(?:api|apis/[^/]+)/[^/ ]+/(?:namespaces/[^/]+/)?([^/? ]+)")
+CLIENT = "command"
 CLAIM = re.compile(
     r"not (?:installed|found|deployed|working)|is (?:missing|invalid)|does not (?:exist|belong|announce)|unhealthy|fix: \w+ \w+"
     r"|\b[Nn]o (?:[\w-]+ ){1,3}(?:exists|found|(?:is|are) configured|selects)"
 )
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-
-    def log_message(self, *_):
-        pass
-
-    def respond(self):
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        code, content = self.server.respond(self.command, self.path, self.headers, body)
-        with contextlib.suppress(OSError):
-            self.send_response(code)
-            self.send_header("Content-Length", str(len(content)))
-            self.end_headers()
-            self.wfile.write(content)
-
-    do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = respond
+def kind_of(line):
+    match = RESOURCE_PATH.search(line)
+    return match and match[1]
 
 
-class ReadOnlyProxy(http.server.ThreadingHTTPServer):
-    """Serves one run of a command, and makes one kind unreadable. `cache` holds the responses of the API server."""
+@dataclasses.dataclass(eq=False)
+class RuleIf(Rule):
+    condition: Callable = None
 
-    request_queue_size = 128
-    tls = ssl._create_unverified_context()
-
-    def __init__(self, plane, cache, kind, fault):
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.plane, self.cache, self.kind, self.fault = plane, cache, kind, fault
-        self.kinds, self.writes, self.rejected_writes, self.damaged = set(), set(), set(), set()
-        self.has_ended = threading.Event()
-
-    def respond(self, method, path, headers, body):
-        kind = (match := RESOURCE_PATH.match(path)) and match[1]
-        fault = self.fault if kind and kind == self.kind else None
-        if fault == "not served":
-            if method != "GET" and "dryRun" not in path:
-                self.rejected_writes.add((method, path, body))
-            return 404, b"404 page not found"
-        if method != "GET":
-            return self.write(method, path, headers, body)
-        self.kinds |= {kind} - {None}
-        if fault == "stalled":
-            self.has_ended.wait()
-        if fault == "forbidden":
-            return 403, json.dumps({"kind": "Status", "code": 403, "message": f'User "test" cannot list "{kind}"'}).encode()
-        if kind == "pods" and any(method == "DELETE" for method, *_ in self.writes):
-            return 200, b'{"items": []}'
-        code, content = self.forward(method, path, headers, body)
-        return code, self.damage(content, "metallb.io/" in path) if fault == "undecodable" and code == 200 else content
-
-    def write(self, method, path, headers, body):
-        if "dryRun" not in path and "/selfsubject" not in path:
-            self.writes.add((method, path, body))
-            if method == "DELETE":
-                return 200, b"{}"
-            path += "&dryRun=All" if "?" in path else "?dryRun=All"
-        return self.forward(method, path, headers, body)
-
-    def forward(self, method, path, headers, body):
-        accepted = ",".join(entry for entry in headers["Accept"].split(",") if "protobuf" not in entry)
-        key = method, path, accepted, body
-        if key not in self.cache:
-            fields = {"Authorization": "Bearer admin", "Accept": accepted, "Content-Type": headers.get("Content-Type", "")}
-            request = urllib.request.Request(f"https://127.0.0.1:{self.plane.port}{path}", body or None, fields, method=method)
-            try:
-                response = urllib.request.urlopen(request, context=self.tls)
-            except urllib.error.HTTPError as error:
-                response = error
-            with response:
-                self.cache[key] = response.status, response.read()
-        return self.cache[key]
-
-    def damage(self, content, is_custom):
-        """Gives a field of the first object the wrong type. The API server validates the spec of a built-in kind."""
-        with contextlib.suppress(json.JSONDecodeError):
-            document = json.loads(content)
-            for item in document.get("items", [document])[:1]:
-                field = "metadata.generation" if not is_custom else "spec" if "spec" in item else "status"
-                (item if is_custom else item["metadata"])[field.split(".")[-1]] = "text"
-                if is_custom:
-                    self.damaged.add(f"{item['kind']} {NAMESPACE}/{item['metadata']['name']}: {field}")
-            return json.dumps(document).encode()
-        return content
+    def selects(self, client, line):
+        return self.condition(line)
 
 
 @dataclasses.dataclass
 class Run:
-    status: int
-    output: str
-    proxy: ReadOnlyProxy
+    """One run of a command, in which one kind can be unreadable."""
+
+    kind: str | None
+    fault: str | None
+    status: int = 0
+    output: str = ""
+    kinds: set = dataclasses.field(default_factory=set)
+    attempts: set = dataclasses.field(default_factory=set)
+    damaged: set = dataclasses.field(default_factory=set)
+    damaged_name: str | None = None
+
+    @property
+    def writes(self):
+        return {(line, body) for line, body in self.attempts if self.fault != "not served" or kind_of(line) != self.kind}
+
+    def rules(self, proxy):
+        def is_affected(line):
+            return kind_of(line) == self.kind and (line.startswith("GET") or self.fault == "not served")
+
+        def awaits_deleted_pods(line):
+            return kind_of(line) == "pods" and any(request.startswith("DELETE") for request in proxy.requests[CLIENT])
+
+        faults = {
+            "forbidden": RuleIf("reject", [], value=403, condition=is_affected),
+            "not served": RuleIf("answer", [], value=(404, b"404 page not found"), condition=is_affected),
+            "undecodable": RuleIf(
+                "edit", [], value=self.damage, condition=lambda line: is_affected(line) and "/log?" not in line
+            ),
+            "stalled": RuleIf("hold", [], condition=is_affected),
+        }
+        no_pods = RuleIf("answer", [], value=(200, b'{"items": []}'), condition=awaits_deleted_pods)
+        return [faults[self.fault], no_pods] if self.fault else [no_pods]
+
+    def damage(self, item):
+        """Gives a field of the first object the wrong type. The API server validates the spec of a built-in kind."""
+        name = item["metadata"]["name"]
+        self.damaged_name = self.damaged_name or name
+        if name != self.damaged_name:
+            return
+        if "metallb.io/" in item.get("apiVersion", ""):
+            field = "spec" if "spec" in item else "status"
+            item[field] = "text"
+            self.damaged.add(f"{item['kind']} {NAMESPACE}/{name}: {field}")
+        else:
+            item["metadata"]["generation"] = "text"
 
 
 class Cluster:
     def __init__(self, plane):
         self.plane = plane
-        self.cache = {}
         self.undisturbed_run = functools.cache(self.run)
 
     def run(self, command, kind=None, fault=None):
-        with ReadOnlyProxy(self.plane, self.cache, kind, fault) as proxy:
-            threading.Thread(target=proxy.serve_forever, args=[0.02]).start()
-            try:
-                port = proxy.server_address[1]
-                kubeconfig = self.plane.write_kubeconfig(f"kubeconfig-{port}", server=f"http://127.0.0.1:{port}")
-                options = "" if "install-crds" in command else f"--request-timeout {5 if fault == 'stalled' else 60}s"
-                result = attempt(f"metallb {command} --kubeconfig {kubeconfig} {options} 2>&1", cwd=self.plane.directory)
-            finally:
-                proxy.has_ended.set()
-                proxy.shutdown()
-        output = " ".join(result.stdout.split())
-        return Run(result.returncode, re.sub(r" --(kubeconfig|request-timeout) \S+| \(for \w+\)", "", output), proxy)
+        run = Run(kind, fault)
+        with Proxy(self.plane, [CLIENT], is_dry_run=True) as proxy:
+            for rule in run.rules(proxy):
+                proxy.enter_context(proxy.applying(rule))
+            url = proxy.urls[CLIENT]
+            kubeconfig = self.plane.write_kubeconfig(f"kubeconfig-{url.rpartition(':')[2]}", server=url)
+            options = "" if "install-crds" in command else f"--request-timeout {5 if fault == 'stalled' else 60}s"
+            result = attempt(f"metallb {command} --kubeconfig {kubeconfig} {options} 2>&1", cwd=self.plane.directory)
+        run.status = result.returncode
+        run.output = re.sub(r" --(kubeconfig|request-timeout) \S+| \(for \w+\)", "", " ".join(result.stdout.split()))
+        run.kinds = {kind_of(line) for line in proxy.requests[CLIENT] if line.startswith("GET")} - {None}
+        run.attempts = {(line, body) for line, body in proxy.attempts[CLIENT] if not re.search("dryRun|/selfsubject", line)}
+        return run
 
 
 @pytest.fixture(scope="module")
@@ -245,9 +212,9 @@ def violations(command, kind, run, healthy):
     # A command that is about one pool names that pool instead of its kind.
     pattern = r"\b" + re.sub("(ie|e)?s$", "", kind) + ('|cannot read pool "' if kind.endswith("addresspools") else "")
     names_kind = re.search(pattern, run.output, re.IGNORECASE)
-    if extra := (run.proxy.writes | run.proxy.rejected_writes) - healthy.proxy.writes:
-        yield f"writes {sorted(write[:2] for write in extra)}"
-    if run.status == 0 and run.proxy.writes != healthy.proxy.writes:
+    if extra := run.attempts - healthy.writes:
+        yield f"writes {sorted(line for line, _ in extra)}"
+    if run.status == 0 and run.writes != healthy.writes:
         yield "succeeds without all of its writes"
     if claims := set(CLAIM.findall(run.output)) - set(CLAIM.findall(healthy.output)):
         yield f"claims {sorted(claims)}"
@@ -255,15 +222,15 @@ def violations(command, kind, run, healthy):
         yield f"exits with {run.status} instead of {healthy.status}"
     if (run.status, run.output) != (healthy.status, healthy.output) and not names_kind:
         yield "does not name the kind"
-    if command == "status --no-probe" and not all(text in run.output for text in run.proxy.damaged):
-        yield f"does not report {run.proxy.damaged}"
+    if command == "status --no-probe" and not all(text in run.output for text in run.damaged):
+        yield f"does not report {run.damaged}"
 
 
 def check(cluster, command, fault, kinds=None):
     healthy = cluster.undisturbed_run(command)
     assert healthy.status == (2 if "--delete" in command else 0), healthy.output
-    kinds = kinds or sorted(healthy.proxy.kinds)
-    assert healthy.proxy.kinds.issuperset(kinds)
+    kinds = kinds or sorted(healthy.kinds)
+    assert healthy.kinds.issuperset(kinds)
     with concurrent.futures.ThreadPoolExecutor(8 if fault == "stalled" else 2) as pool:
         runs = list(pool.map(lambda kind: cluster.run(command, kind, fault), kinds))
     failures = [
