@@ -53,7 +53,7 @@ SAMPLE = [
     ("install", "l2advertisements", "not served"),
     ("uninstall", "daemonsets", "not served"),
 ]
-RESOURCE_PATH = re.compile(r" /(?:api|apis/[^/]+)/[^/ ]+/(?:namespaces/[^/]+/)?([^/? ]+)")
+RESOURCE_PATH = re.compile(r" /(?:api|apis/[^/]+)/[^/ ]+/(?:namespaces/[^/ ]+/)?([^/? ]+)")
 CLIENT = "command"
 CLAIM = re.compile(
     r"not (?:installed|found|deployed|working)|is (?:missing|invalid)|does not (?:exist|belong|announce)|unhealthy|fix: \w+ \w+"
