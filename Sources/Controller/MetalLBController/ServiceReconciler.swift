@@ -13,8 +13,7 @@ import Synchronization
 import Timekeeping
 
 /// Assigns addresses to Services by running `ServiceConvergence`. It reads Services from the store, writes each
-/// decision in one request, and records events. Workers run concurrently, but each Service is handled by one worker at
-/// a time.
+/// decision, and records events. Workers run concurrently, but each Service is handled by one worker at a time.
 final class ServiceReconciler: Reconciler {
   /// A key in the Service work queue.
   enum Key: Hashable, Sendable, CustomStringConvertible {
@@ -47,6 +46,8 @@ final class ServiceReconciler: Reconciler {
   private static let contentionCheckInterval = Duration.seconds(15)
   /// The delay before a conflicting write is retried, unless a watch event triggers the retry sooner.
   private static let conflictRetryDelay = Duration.milliseconds(100)
+  /// The delay before rejected annotations are written again.
+  private static let annotationRetryDelay = Duration.seconds(30)
   /// The delay before the cached pools are checked again if they were not current.
   private static let configurationCheckInterval = Duration.seconds(1)
   /// The delay before the cached pools are checked. It lets one check serve all Services of a pool.
@@ -179,6 +180,8 @@ final class ServiceReconciler: Reconciler {
   private func handleChange(_ change: Change<Service>) {
     let needsReconcile = state.withLock { state in
       guard state.convergence.isConfigured else { return false }
+      // The API server itself clears the status when the type changes. The next decision may not see this version.
+      if change.new?.spec?.type != .loadBalancer { state.contentionTracker.forget(change.key) }
       return state.pendingWrites.observe(change.key, change.new)
     }
     if needsReconcile { queue.add(.service(change.key), priority: Self.userChangePriority) }
@@ -211,9 +214,9 @@ final class ServiceReconciler: Reconciler {
       for service in unreadable { state.convergence.renewRetention(of: service) }
       for service in released { state.convergence.endRetention(of: service) }
       let nextExpiry = state.convergence.expireRetentions()
+      var entries = state.convergence.limitRetentions()
       hasChanged = state.convergence.allocator.availabilityGeneration != before
       guard state.retentionRecord == .restored else { return (nil, nextExpiry) }
-      var entries = state.convergence.retainedAddresses
       // A Service has no claim while it or its pool is unreadable, but it has not been deleted.
       for (index, entry) in entries.enumerated() where entry.retainedSince != nil {
         let isKept =
@@ -299,21 +302,29 @@ final class ServiceReconciler: Reconciler {
     for evicted in decision.evictedServices {
       queue.add(.service(evicted.namespacedName), priority: Self.userChangePriority)
     }
+    var retryAfter = decision.retryAfter
+    var isComplete = true
     if let update = decision.update {
       let writeDecision = state.withLock {
-        $0.contentionTracker.decideWrite(for: service, now: time.now)
+        $0.contentionTracker.decideWrite(of: update, over: service, now: time.now)
       }
       if writeDecision.isNewConflict { await reportStatusContention(on: service, with: update) }
       // The address stays allocated to the Service while the write is postponed.
       guard writeDecision.delay == .zero else { return .requeue(after: writeDecision.delay) }
-      guard try await writeStatus(update, for: name) else {
-        return .requeue(after: Self.conflictRetryDelay)
+      switch try await write(update, over: service, for: decision) {
+      case .written: break
+      case .outdated: return .requeue(after: Self.conflictRetryDelay)
+      case .annotationsRejected:
+        isComplete = false
+        retryAfter = retryAfter ?? Self.annotationRetryDelay
+        let retryTime = time.now + Self.annotationRetryDelay
+        state.withLock { $0.contentionTracker.postponeAnnotations(of: update, until: retryTime) }
       }
       isWaiting = needsAddress && update.ingressIPs.isEmpty
     }
-    state.withLock { $0.convergence.confirmDecision(for: ServiceKey(name)) }
+    state.withLock { $0.convergence.confirmDecision(for: ServiceKey(name), isComplete: isComplete) }
     report(decision, on: service)
-    return decision.retryAfter.map { .requeue(after: $0) } ?? .done
+    return retryAfter.map { .requeue(after: $0) } ?? .done
   }
 
   /// Decides which addresses a Service gets. Returns the latest version of the Service along with the decision, or
@@ -355,53 +366,8 @@ final class ServiceReconciler: Reconciler {
     return (service, decision)
   }
 
-  /// Writes status and annotations in one request. Returns `false` if the Service was modified or deleted in the
-  /// meantime.
-  private func writeStatus(_ update: Service, for name: NamespacedName) async throws -> Bool {
-    state.withLock { $0.pendingWrites.beginWrite(of: name) }
-    // Changes that arrive while the request is in flight are not queued, so requeue the Service if there were any.
-    var hasMissedChanges = false
-    defer { if hasMissedChanges { queue.add(.service(name), priority: Self.userChangePriority) } }
-    do {
-      var write = update.trimmedForStatusWrite
-      if write.metadata.hasDroppedAnnotations {
-        // If the Service has changed since the update was computed, the write fails with a conflict.
-        let complete = try await client.get(Service.self, name.name, namespace: name.namespace)
-        write.metadata.restoreAnnotations(from: complete.metadata)
-      }
-      let response = try await client.updateStatus(write)
-      var stored = Service(metadata: response.metadata, spec: update.spec, status: response.status)
-      stored.metadata.dropLongAnnotations()
-      let isScheduled = state.withLock { state in
-        state.contentionTracker.recordWrite(of: stored, now: time.now)
-        hasMissedChanges = state.pendingWrites.finishWrite(of: name, written: stored)
-        return exchange(&state.isContentionCheckScheduled, with: true)
-      }
-      if !isScheduled { queue.add(.contention, after: Self.contentionCheckInterval) }
-      return true
-    } catch {
-      hasMissedChanges = state.withLock { $0.pendingWrites.recordFailedWrite(of: name) }
-      guard let rejection = error as? KubernetesError,
-        rejection.isConflict || rejection.isObjectNotFound
-      else {
-        reportWriteFailure(error, on: update)
-        throw error
-      }
-      logger.debug(
-        "the Service was modified or deleted during the update", metadata: ["service": "\(name)"])
-      return false
-    }
-  }
-
-}
-
-extension Service {
-  /// A copy of the Service with only the fields needed for a status write. The API server preserves the stored spec
-  /// and creation timestamp.
-  fileprivate var trimmedForStatusWrite: Service {
-    // Keep the type: the server defaults `ipMode` only for `LoadBalancer`, and rejects an address without `ipMode`.
-    var write = Service(metadata: metadata, spec: Spec(type: spec?.type), status: status)
-    write.metadata.creationTimestamp = nil
-    return write
+  func scheduleContentionCheck() {
+    let isScheduled = state.withLock { exchange(&$0.isContentionCheckScheduled, with: true) }
+    if !isScheduled { queue.add(.contention, after: Self.contentionCheckInterval) }
   }
 }

@@ -10,6 +10,10 @@ import NetworkAddresses
 /// A Service is displaced if it must give up the addresses in its status. The addresses that it would get immediately are
 /// its replacement, which is set aside until the Service moves. Other Services can use all remaining addresses.
 extension ServiceConvergence {
+  /// The limit on ``futileRequests`` for one namespace. Each attempt to make room takes time in proportion to the number
+  /// of displaced Services, so a tenant could otherwise slow down a renumbering.
+  static let maximumFutileRequests = 16
+
   /// Records that a Service cannot keep the addresses in its status. The caller must then choose replacements.
   mutating func recordDisplacement(
     of service: Service, from current: ServiceStatusView.Addresses, _ intent: ServiceIntent
@@ -80,7 +84,10 @@ extension ServiceConvergence {
     let own = claimed + allocator.replacement(for: key)
     let wanted = (isExplicit ? request.requestedAddresses : previous).filter { !own.contains($0) }
     let rivals = Set(wanted.flatMap { allocator.services(movingTo: $0) })
-    guard !rivals.isEmpty else { return }
+    let futile = futileRequests[key.namespace] ?? []
+    let hasAttemptsLeft = futile.count < Self.maximumFutileRequests || futile.contains(key)
+    guard !rivals.isEmpty, hasAttemptsLeft else { return }
+    futileRequests[key.namespace, default: []].insert(key)
     var trial = self
     trial.displacedRequests[key] = nil
     for rival in rivals {
@@ -94,6 +101,7 @@ extension ServiceConvergence {
       trial.allocator.replacement(for: $0).count >= allocator.replacement(for: $0).count
     }
     guard isHarmless else { return }
+    futileRequests[key.namespace]?.remove(key)
     for other in others {
       allocator.setReplacement(trial.allocator.replacement(for: other), for: other)
     }

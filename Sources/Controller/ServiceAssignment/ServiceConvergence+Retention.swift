@@ -6,8 +6,39 @@ import NetworkAddresses
 
 /// The rules that retain a deleted Service's addresses in case it is recreated.
 extension ServiceConvergence {
-  /// The desired entries of the retention ConfigMap.
-  package var retainedAddresses: [RetainedAddresses] {
+  /// The number of bytes that the entries may use. A ConfigMap holds 1 MiB.
+  private static let retentionCapacity = 1_000_000
+
+  /// Ends the retentions that do not fit into the ConfigMap, and returns the entries to store.
+  ///
+  /// The namespace that uses the most space gives up entries first, so one tenant cannot displace those of another. It
+  /// gives up its oldest retentions, and then the entries of existing Services.
+  package mutating func limitRetentions() -> [RetainedAddresses] {
+    let entries = retainedAddresses
+    guard entries.reduce(0, { $0 + $1.storedSize }) > Self.retentionCapacity else { return entries }
+    var ranked: [(namespaceSize: Int, entry: RetainedAddresses)] = []
+    var namespaceSizes: [String: Int] = [:]
+    for entry in entries.sorted(by: { $0.recency > $1.recency }) {
+      let size = namespaceSizes[entry.service.namespace, default: 0] + entry.storedSize
+      namespaceSizes[entry.service.namespace] = size
+      ranked.append((size, entry))
+    }
+    ranked.sort { ($0.namespaceSize, $0.entry.service) < ($1.namespaceSize, $1.entry.service) }
+    var totalSize = 0
+    var stored: [RetainedAddresses] = []
+    for (_, entry) in ranked {
+      totalSize += entry.storedSize
+      if totalSize <= Self.retentionCapacity {
+        stored.append(entry)
+      } else {
+        endRetention(of: entry.service)
+      }
+    }
+    return stored
+  }
+
+  /// The entries for all retentions, and for the existing Services whose pool retains addresses.
+  var retainedAddresses: [RetainedAddresses] {
     let deleted = allocator.retentions.values.map { retention in
       RetainedAddresses(
         service: retention.service.namespacedName, addresses: retention.addresses,
@@ -90,4 +121,11 @@ extension ServiceConvergence {
   }
 
   private var timeSinceEpoch: Duration { .seconds(now?.seconds ?? 0) }
+}
+
+extension RetainedAddresses {
+  /// The size in bytes, including the framing of a map entry in protobuf.
+  fileprivate var storedSize: Int { key.utf8.count + value.utf8.count + 8 }
+
+  fileprivate var recency: (Int64, NamespacedName) { (retainedSince?.seconds ?? .max, service) }
 }

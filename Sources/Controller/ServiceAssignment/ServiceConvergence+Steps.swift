@@ -69,6 +69,10 @@ extension ServiceConvergence {
         decision.update = context.statusView.clearingAddresses()
       }
     }
+    if let remaining = decision.update?.ingressIPs {
+      let isInvalid = !context.invalidAddresses.isEmpty || outcome == .failed(.noPools)
+      decision.isRevocation = isInvalid && !service.ingressIPs.allSatisfy(remaining.contains)
+    }
     let pool = decidingPool(of: outcome, context)
     records[key]?.decidingPool = pool
     decision.events += newWarnings(for: context, outcome: outcome)

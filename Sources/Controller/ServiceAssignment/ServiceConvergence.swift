@@ -17,7 +17,7 @@ package import NetworkAddresses
 /// ```
 ///
 /// This value type does not read a clock, and uses no logger or network. The caller writes each decision and then calls
-/// ``confirmDecision(for:)``. A claim (the allocator's record of a Service's addresses) remains valid for the next
+/// ``confirmDecision(for:isComplete:)``. A claim (the allocator's record of a Service's addresses) remains valid for the next
 /// decision even if it is unconfirmed, so a failed write or a stale Service does not lose an address. An address
 /// that a Service gives up becomes available to other Services only when the decision is confirmed.
 package struct ServiceConvergence: Sendable {
@@ -34,6 +34,8 @@ package struct ServiceConvergence: Sendable {
   /// The requests of Services that must give up their addresses and have no claim on others yet. The preferred addresses
   /// of each request are those that the Service must give up.
   var displacedRequests: [ServiceKey: ServiceRequest] = [:]
+  /// The Services of each namespace for which no room could be made among the replacements, since the last configuration.
+  var futileRequests: [String: Set<ServiceKey>] = [:]
   private var lastRetryGeneration: UInt64 = 0
   private(set) var configuration = ValidatedConfiguration()
   /// The current time, which the caller sets before each call. If `nil`, as in a dry run, nothing expires and no
@@ -76,6 +78,9 @@ package struct ServiceConvergence: Sendable {
     var waitingSince: Timestamp?
     /// The addresses whose removal has been decided. They get no second grace period if the write fails.
     var revokedAddresses: [IPAddress] = []
+    /// The addresses that the Service held until the pools changed. They remain MetalLB's to remove, even if the
+    /// Service's owner has removed the pool annotation.
+    var formerAddresses: [IPAddress] = []
     /// The properties that selected the Service's pool when its addresses were last valid.
     var poolSelection: (labels: [String: String], requestedPool: String?)?
     /// The only pool on which the last decision depends, or `nil` if any change to the configuration may affect it.
@@ -126,7 +131,11 @@ package struct ServiceConvergence: Sendable {
     let lostClaims = allocator.setPools(newPools)
     reserveOccupiedAddresses()
     retain(lostClaims, from: before)
-    for loss in lostClaims { withholdListedAddresses(of: loss.service) }
+    for loss in lostClaims {
+      records[loss.service]?.formerAddresses = loss.addresses
+      withholdListedAddresses(of: loss.service)
+    }
+    futileRequests = [:]
     unsettleServices(affectedByChangeFrom: oldPools, to: newPools)
     return lostClaims
   }
@@ -251,15 +260,18 @@ package struct ServiceConvergence: Sendable {
   }
 
   /// Confirms that the last decision for the Service has been written and its events have been recorded.
-  package mutating func confirmDecision(for key: ServiceKey) {
+  /// - Parameter isComplete: `false` if only the status was written. The failure is then not reported again.
+  package mutating func confirmDecision(for key: ServiceKey, isComplete: Bool = true) {
     guard var record = records[key] else { return }
     record.needsStatusWrite = false
     record.isStatusStale = false
     record.reportedEvent = record.pendingEvent
     record.reportedWarnings = record.pendingWarnings
-    record.hasReportedWriteFailure = false
+    if isComplete { record.hasReportedWriteFailure = false }
     record.revokedAddresses = []
     record.listedAddresses.confirmWrite()
+    let listed = record.listedAddresses.all
+    record.formerAddresses.removeAll { !listed.contains($0) }
     records[key] = record
     withholdListedAddresses(of: key)
     allocator.clearDisplacedRetentions(for: key)
@@ -270,7 +282,7 @@ package struct ServiceConvergence: Sendable {
     guard records[key]?.hasReportedWriteFailure == false else { return nil }
     records[key]?.hasReportedWriteFailure = true
     return ServiceEvent(
-      .statusUpdateFailed, "cannot update the status of the Service; retrying: \(cause)")
+      .statusUpdateFailed, "cannot update the Service; retrying: \(cause)")
   }
 
   /// Keeps other Services from getting the addresses that the Service has no claim on, but that its status may list.
@@ -373,9 +385,12 @@ package struct ServiceConvergence: Sendable {
   }
 
   func statusView(of service: Service, intent: ServiceIntent) -> ServiceStatusView {
-    let held = allocator.assignment(of: ServiceKey(service.namespacedName))?.addresses ?? []
+    let key = ServiceKey(service.namespacedName)
+    let held = allocator.assignment(of: key)?.addresses ?? []
+    let former = records[key]?.formerAddresses ?? []
     return ServiceStatusView(
-      service, intent, isKnown: { held.contains($0) || allocator.pool(of: $0) != nil },
+      service, intent,
+      isKnown: { held.contains($0) || former.contains($0) || allocator.pool(of: $0) != nil },
       mayBeMissingPools: mayBeMissingPools)
   }
 

@@ -36,6 +36,8 @@ package struct ServiceDecision: Sendable, Equatable {
   package var outcome: Outcome
   /// The Service with its desired status and annotations, or `nil` if there is nothing to write.
   package var update: Service?
+  /// Whether `update` removes addresses that the Service is not allowed to keep.
+  package var isRevocation = false
   /// The events to record once `update` is written.
   package var events: [ServiceEvent] = []
   /// The Services that lost their address to this Service and must be reconciled again.
@@ -84,7 +86,7 @@ package struct ServiceEvent: Sendable, Hashable {
     case addressExpiring = "AddressExpiring"
     /// The Service has lost some of its addresses and keeps the others.
     case addressLost = "AddressLost"
-    /// The API server did not accept the Service's status.
+    /// The API server did not accept the Service's status or annotations.
     case statusUpdateFailed = "StatusUpdateFailed"
     case internalError = "InternalError"
 

@@ -18,10 +18,10 @@ EXEMPTIONS = {
         "controller delete secrets",
         "speaker use securitycontextconstraints",
     ],
-    "These need a failure or an upgrade: a repeated event, a dead node, a stuck Pod, or a Secret from an earlier version.": [
+    "These need a failure or an upgrade: a repeated event, a dead node, a stuck Pod, a blocked revocation, or a Secret from an earlier version.": [
         "manager-account,controller,speaker patch events",
         "controller list pods",
-        "controller patch pods/status,secrets",
+        "controller patch pods/status,secrets,services/status",
         "manager-account delete pods",
     ],
     "The controller shares the Role pod-lister with the speakers.": [
@@ -38,7 +38,7 @@ EXEMPTIONS = {
         "speaker create,delete,deletecollection,get,list,watch configurationstates/status,servicebgpstatuses/status,servicel2statuses/status",
     ],
     "These are unused, but apply only to objects that the account can already replace.": [
-        "controller patch ipaddresspools/status,l2advertisements/status,services/status",
+        "controller patch ipaddresspools/status,l2advertisements/status",
         "speaker update bgpsessionstates",
     ],
 }

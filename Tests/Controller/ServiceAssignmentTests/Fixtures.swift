@@ -61,6 +61,14 @@ func pool(
       serviceAllocation: allocation))
 }
 
+func poolWithExtensions(_ pool: IPAddressPool, _ extensions: IPAddressPool.Extensions)
+  -> IPAddressPool
+{
+  var pool = pool
+  pool.spec.extensions = extensions
+  return pool
+}
+
 extension ServiceConvergence {
   /// Creates a `ServiceConvergence` configured with the given pools.
   init(_ pools: IPAddressPool..., loadBalancerClass: String? = nil) {

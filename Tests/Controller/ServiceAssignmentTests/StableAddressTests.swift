@@ -2,21 +2,13 @@ import ClusterConfiguration
 import IPAllocation
 import KubernetesAPI
 import NetworkAddresses
-import ServiceAssignment
+@testable import ServiceAssignment
 import Testing
 
 @testable import MetalLBAPI
 
 private let gold = pool("gold", ["203.0.113.1-203.0.113.4"])
 private let silver = pool("silver", ["198.51.100.1-198.51.100.4"])
-
-private func poolWithExtensions(_ pool: IPAddressPool, _ extensions: IPAddressPool.Extensions)
-  -> IPAddressPool
-{
-  var pool = pool
-  pool.spec.extensions = extensions
-  return pool
-}
 
 /// Returns a Service as a backup tool restores it: with its annotations, but without a status.
 private func restoredService(

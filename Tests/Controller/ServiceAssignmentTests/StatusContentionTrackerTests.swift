@@ -14,11 +14,15 @@ import Testing
     (0..<rounds).map { _ in
       contention.recordWrite(of: assignedService, now: now)
       now += reaction
-      let advice = contention.decideWrite(for: overwrittenService, now: now)
+      let advice = contention.decideWrite(of: assignedService, over: overwrittenService, now: now)
       // Further changes to the Service do not shorten the delay.
-      #expect(contention.decideWrite(for: overwrittenService, now: now).delay == advice.delay)
+      #expect(
+        contention.decideWrite(of: assignedService, over: overwrittenService, now: now).delay
+          == advice.delay)
       now += advice.delay
-      #expect(contention.decideWrite(for: overwrittenService, now: now).delay == .zero)
+      #expect(
+        contention.decideWrite(of: assignedService, over: overwrittenService, now: now).delay
+          == .zero)
       return advice
     }
   }
@@ -46,7 +50,7 @@ import Testing
     var recreated = overwrittenService
     recreated.metadata.uid = "other"
     #expect(!contention.isContested(recreated, now: now))
-    #expect(contention.decideWrite(for: recreated, now: now).delay == .zero)
+    #expect(contention.decideWrite(of: assignedService, over: recreated, now: now).delay == .zero)
     #expect(contention.isContested(assignedService, now: now))
     now += StatusContentionTracker.contentionWindow
     #expect(!contention.isContested(assignedService, now: now))
@@ -60,10 +64,35 @@ import Testing
     for _ in 0..<10 {
       for changed in [assignedService, clusterIP] {
         contention.recordWrite(of: assignedService, now: now)
-        let advice = contention.decideWrite(for: changed, now: now)
+        let advice = contention.decideWrite(of: assignedService, over: changed, now: now)
         #expect(advice.delay == .zero && !advice.isNewConflict)
       }
       now += .milliseconds(1)
     }
+  }
+
+  @Test func `A client that resets only the annotations delays only their repair`() {
+    var (contention, now) = (StatusContentionTracker(), ContinuousClock.now)
+    let reset = service(addresses: ["203.0.113.1"])
+    var delay = Duration.zero
+    for _ in 0..<6 {
+      now += delay
+      contention.recordWrite(of: assignedService, now: now)
+      delay = contention.decideWrite(of: assignedService, over: reset, now: now).delay
+    }
+    #expect(delay == .seconds(40))
+    for update in [service(), service(addresses: ["203.0.113.2"], pool: "gold")] {
+      #expect(contention.decideWrite(of: update, over: reset, now: now).delay == .zero)
+    }
+  }
+
+  @Test func `A revocation is forced only while the Service keeps changing`() {
+    var (contention, now) = (StatusContentionTracker(), ContinuousClock.now)
+    let results = ["1", "1", "1", "1", "2", "3"].map { version in
+      now += .milliseconds(100)
+      return contention.recordLostRace(
+        for: service { $0.metadata.resourceVersion = version }, now: now)
+    }
+    #expect(results == [false, false, false, false, false, true])
   }
 }

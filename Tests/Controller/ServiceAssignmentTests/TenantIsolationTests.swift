@@ -1,8 +1,9 @@
+import ClusterConfiguration
 import IPAllocation
 import KubernetesAPI
-import MetalLBAPI
 import Testing
 
+@testable import MetalLBAPI
 @testable import ServiceAssignment
 
 /// Tests that a tenant who writes Services cannot harm the Services of others.
@@ -59,5 +60,36 @@ import Testing
     restarted.adopt([tenant, victim])
     #expect(restarted.settle(tenant).service.ingressIPs == ["203.0.113.1"])
     #expect(restarted.settle(victim).decision.update == nil)
+  }
+
+  @Test func `The retentions of one namespace do not displace those of another`() {
+    var convergence = ServiceConvergence(
+      poolWithExtensions(pool("gold", ["10.0.0.0/16"]), .init(retainFor: "1h")))
+    let names = (0..<7000).map { index in
+      NamespacedName(
+        namespace: index == 0 ? "shop" : String(repeating: "t", count: 63),
+        name: String(repeating: "s", count: 58) + "\(index)")
+    }
+    convergence.restoreRetentions(
+      names.enumerated().map { index, name in
+        RetainedAddresses(
+          service: name, addresses: [ip("10.0.\(index / 256).\(index % 256)")],
+          retainedSince: Timestamp(seconds: Int64(index)))
+      })
+    let entries = convergence.limitRetentions()
+    #expect(entries.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count } < 1 << 20)
+    let stored = Set(entries.map(\.service))
+    #expect([0, 1, 6999].map { stored.contains(names[$0]) } == [true, false, true])
+    #expect(convergence.allocator.retentions.count == entries.count)
+  }
+
+  @Test func `One namespace causes a limited number of attempts to move replacements`() {
+    var convergence = ServiceConvergence(pool("gold", ["10.0.0.0/32"]))
+    let working = convergence.settle(service("working")).service
+    convergence.configure([pool("gold", ["10.1.0.0/32"])])
+    let requests = (0..<100).map { service("tenant\($0)") { $0.spec?.loadBalancerIP = "10.1.0.0" } }
+    convergence.adopt([working] + requests)
+    #expect(convergence.futileRequests["default"]?.count == 16)
+    #expect(convergence.settle(working).service.ingressIPs == ["10.1.0.0"])
   }
 }

@@ -58,7 +58,7 @@ enum ReasonDescriptions {
     case .addressLost:
       "The Service has lost one of its addresses and keeps the others. The `ClearAssignment` event gives the reason."
     case .statusUpdateFailed:
-      "The API server rejected the status of the Service or did not respond in time, for example because of an admission webhook. The controller retries. Until then, no other Service gets the old or the new address."
+      "The API server rejected the status or the annotations of the Service, or did not respond in time. The controller retries. Rejected annotations do not affect the address. While the status is rejected, no other Service gets the old or the new address."
     case .internalError:
       "An assigned address does not belong to any known pool. This indicates a bug in MetalLB."
     }

@@ -106,7 +106,7 @@ final class NodeFailureReconciler: SingletonReconciler {
   }
 
   /// The nodes that each speaker considers dead, keyed by the speaker's node. A report counts only if that Node
-  /// exists, so that nobody can gain votes by inventing speakers. A speaker whose report or Node is unreadable abstains,
+  /// exists, so reports for invented nodes add no votes. A speaker whose report or Node is unreadable abstains,
   /// because leaving it out would lower the majority.
   private var deadNodeReports: [String: Set<String>] {
     let undecodable = speakerStates.store.undecodableObjects.map {
