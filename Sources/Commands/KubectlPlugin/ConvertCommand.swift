@@ -171,7 +171,7 @@ func parseFile<Value>(_ path: String, _ parse: (String) throws -> Value) throws 
 extension ConversionInput {
   /// Converts the input and writes any diagnostics to standard error.
   ///
-  /// - Parameter file: The output file, or nil for standard output. An existing file is replaced atomically.
+  /// - Parameter file: The output file, or nil for standard output.
   fileprivate func writeConvertedResources(
     namespace: String? = nil, createsSecrets: Bool = false, to file: URL?
   ) throws {
@@ -184,8 +184,8 @@ extension ConversionInput {
   }
 }
 
-/// Replaces a file atomically, or writes to standard output if `file` is nil.
+/// Writes to a file, or to standard output if `file` is nil.
 private func writeOutput(_ text: String, to file: URL?) throws {
   guard let file else { return print(text, terminator: "") }
-  try Data(text.utf8).write(to: file, options: .atomic)
+  try writeOutputFile(Data(text.utf8), to: file)
 }

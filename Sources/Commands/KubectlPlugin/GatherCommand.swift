@@ -51,7 +51,7 @@ package struct GatherCommand: AsyncParsableCommand {
       var archive = TarArchive(modificationTime: now.seconds)
       for file in bundle.files { archive.add(file.text, path: "\(name)/\(file.path)") }
       let path = outputFile ?? "\(name).tar"
-      try Data(archive.bytes).write(to: URL(filePath: path), options: .atomic)
+      try writeOutputFile(Data(archive.bytes), to: URL(filePath: path))
       writeToStandardError(
         "Wrote \(bundle.files.count.counted("file")) to \(path). Review the contents before you share the archive."
       )
