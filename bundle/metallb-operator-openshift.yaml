@@ -6021,6 +6021,13 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  resourceNames:
+  - frr-k8s-webhook-server-cert
+  verbs:
   - update
 ---
 apiVersion: rbac.authorization.k8s.io/v1

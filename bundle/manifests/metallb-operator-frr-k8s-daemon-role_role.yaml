@@ -19,4 +19,11 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  resourceNames:
+  - frr-k8s-webhook-server-cert
+  verbs:
   - update

@@ -27,7 +27,8 @@ extension Roles {
         [
           .allow(Verbs.read, "pods"),
           // The Secrets hold the BGP session passwords and the webhook certificate.
-          .allow(Verbs.read + ["update"], "secrets"),
+          .allow(Verbs.read, "secrets"),
+          .allow(["update"], "secrets", named: [ObjectName.frrK8sWebhookSecret]),
         ])
       + role(
         "frr-k8s-nodestate-cleaner-role", binding: "frr-k8s-nodestate-cleaner-rolebinding",

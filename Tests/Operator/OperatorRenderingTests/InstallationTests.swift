@@ -62,6 +62,17 @@ import Testing
   }
 
   @Test(arguments: Platform.allCases)
+  func `The only Secret that frr-k8s can write is its certificate`(platform: Platform) throws {
+    let rules = try Self.installation(platform).objects()
+      .filter { $0.name.name.contains("frr-k8s") }
+      .flatMap { try $0.value["rules"]?.decode([PolicyRule].self) ?? [] }
+    let writes = rules.filter {
+      $0.resources == ["secrets"] && $0.verbs != ["get", "list", "watch"]
+    }
+    #expect(writes.map(\.resourceNames) == [["frr-k8s-webhook-server-cert"]])
+  }
+
+  @Test(arguments: Platform.allCases)
   func `No ClusterRole can read Secrets, and the operator can bind only one role`(
     platform: Platform
   ) throws {
