@@ -122,11 +122,16 @@ jobs:
       id-token: write # the identity that signs
     steps:
     - uses: actions/checkout@v5
+    # A pattern would also match an artifact from the job `checks`, which runs other projects' images.
     - uses: actions/download-artifact@v4
       with:
+        name: parts-amd64
         path: .build/parts
-        pattern: parts-*
-        merge-multiple: true
+    - if: needs.arm64.result == 'success'
+      uses: actions/download-artifact@v4
+      with:
+        name: parts-arm64
+        path: .build/parts
     - run: hack/release "${RELEASE_VERSION#v}" --registry "$REGISTRY" --keyless --publish
       env:
         REGISTRY: ${{ vars.REGISTRY }}

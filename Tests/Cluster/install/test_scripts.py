@@ -80,6 +80,12 @@ def test_workflows_are_valid_and_run_only_commands_that_also_work_locally():
         assert is_script or command.startswith(("swift ", "docker ", "git config "))
 
 
+def test_release_downloads_only_the_artifacts_of_the_build_jobs():
+    steps = yaml.safe_load((ROOT / ".github/workflows/release.yml").read_text())["jobs"]["release"]["steps"]
+    downloads = {step["with"].get("name"): step.get("if") for step in steps if "download-artifact" in step.get("uses", "")}
+    assert downloads == {"parts-amd64": None, "parts-arm64": "needs.arm64.result == 'success'"}
+
+
 def test_toolchain_has_the_same_version_everywhere():
     text = "".join(file.read_text() for file in [ROOT / "Containerfile", *WORKFLOWS])
     assert set(re.findall(r"swift:([\d.]+)", text)) == {run(". hack/lib/versions; printf $SWIFT_VERSION")}
