@@ -10,8 +10,9 @@ package struct GatherCommand: AsyncParsableCommand {
     abstract: "Collect diagnostic data into an archive for a support case.",
     discussion: """
       The archive contains the output of status and peers, the MetalLB resources, the state of each speaker, the \
-      nftables rules of each node if the speakers use nftables, events and logs. Secrets are never read, and passwords in \
-      other objects are redacted. Anything that could not be collected is listed in missing.txt.
+      nftables rules of each node if the speakers use nftables, events and logs. Only fields that are known to be harmless are \
+      collected. Secrets, passwords, the paths of URLs, raw FRR configuration, other tools' annotations, and other \
+      applications' containers and ConfigMaps are left out. Anything that could not be collected is listed in missing.txt.
 
       Examples:
         # Write metallb-TIMESTAMP.tar to the current directory

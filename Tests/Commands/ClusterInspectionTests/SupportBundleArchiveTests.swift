@@ -1,5 +1,4 @@
 import Foundation
-import KubernetesAPI
 import Testing
 
 @testable import ClusterAccess
@@ -35,44 +34,18 @@ import Testing
     (#"{\"password\":\"a\\\"b\"}"#, #"{\"password\":(removed)}"#),
     (" neighbor 192.0.2.1 password x\n", " neighbor 192.0.2.1 password (removed)\n"),
     ("the router refused the password of peer a", "the router refused the password of peer a"),
+    ("spec.password: is too long", "spec.password: is too long"),
+    ("POST https://u:x@a.example:8443/x?x failed", "POST https://a.example:8443/(removed) failed"),
+    (#"{"a":"Get \"http://[::1]?x\""}"#, #"{"a":"Get \"http://[::1]/(removed)\""}"#),
+    ("proxy http://u:x/x@a.example", "proxy (removed)"),
+    (#""a.example/ x" is not a valid hook URL: use"#, "(removed) is not a valid hook URL: use"),
+    (#"floatingIPHook.url: "a.example/x"#, "floatingIPHook.url: (removed)"),
+    ("a\u{1B}[31m\r\u{202E}é\n", #"a\u{1b}[31m\u{d}\u{202e}é"# + "\n"),
   ])
-  func `Only passwords are redacted from text`(text: String, expected: String) {
-    #expect(SecretRedactor.redact(text: text) == expected)
-  }
-
-  @Test func `Passwords and the last applied configuration are removed from objects`() {
-    let annotation = "kubectl.kubernetes.io/last-applied-configuration"
-    let peer: JSONValue = [
-      "metadata": ["annotations": [annotation: "{}", "a": "b"]],
-      "spec": ["password": "x", "passwordSecret": ["name": "router"], "peerASN": 64512],
-    ]
-    #expect(
-      SecretRedactor.redact(peer) == [
-        "metadata": ["annotations": ["a": "b"]],
-        "spec": ["password": "(removed)", "passwordSecret": ["name": "router"], "peerASN": 64512],
-      ])
-  }
-
-  @Test(arguments: [
-    "two 7531", "a,7531", #""a\"7531""#, "|\n    7531", "a\n    7531", "7531", "a # was 7531",
-  ])
-  func `Passwords in embedded documents are redacted in every YAML style`(password: String) {
-    let data: JSONValue = ["config": .string("peers:\n- password: \(password)\n  my-asn: 64512\n")]
-    let configMap: JSONValue = ["data": data]
-    let copy: JSONValue = ["kapp.k14s.io/original": .string(configMap.prettyPrinted())]
-    let annotated: JSONValue = ["metadata": ["annotations": copy]]
-    for object in [configMap, annotated] {
-      let text = SecretRedactor.redact(object).prettyPrinted()
-      #expect(!text.contains("7531"))
-      #expect(text.contains("64512"))
-    }
-  }
-
-  @Test func `An invalid document that contains a password is removed`() {
-    let configMap: JSONValue = ["data": ["config": "peers: [\npassword: |\n  7531", "other": "["]]
-    let data = SecretRedactor.redact(configMap)["data"]
-    #expect(data?["config"]?.stringValue?.contains("7531") == false)
-    #expect(data?["other"]?.stringValue == "[")
+  func `Only passwords and the secret parts of URLs are removed from text`(
+    text: String, expected: String
+  ) {
+    #expect(BundleText.lines(text) == expected)
   }
 
   @Test func `A full archive keeps the end of oversized files and lists what is missing`() {

@@ -1,4 +1,7 @@
-/// The files of a support bundle, subject to a total size limit.
+import KubernetesAPI
+import KubernetesYAML
+
+/// The files of a support bundle, subject to a total size limit. All of their text passes through ``BundleText``.
 package struct SupportBundle: Sendable {
   /// A file in the archive.
   package struct File: Sendable, Hashable {
@@ -18,6 +21,20 @@ package struct SupportBundle: Sendable {
   ///
   /// - Parameter maximumSize: The size limit for this file in bytes, or nil to allow all remaining space.
   package mutating func add(_ text: String, path: String, maximumSize: Int? = nil) {
+    store(BundleText.lines(text), path: path, maximumSize: maximumSize)
+  }
+
+  mutating func add(json value: JSONValue, path: String) {
+    store(BundleText.strings(in: value).prettyPrinted(), path: path)
+  }
+
+  mutating func add(yaml documents: [JSONValue], path: String) throws {
+    let texts = try documents.map { try "---\n" + BundleText.strings(in: $0).yamlText() }
+    store(texts.joined(), path: path)
+  }
+
+  private mutating func store(_ text: String, path: String, maximumSize: Int? = nil) {
+    let path = BundleText.line(path)
     let limit = min(remainingBytes, maximumSize ?? remainingBytes)
     guard !text.isEmpty else { return }
     guard limit > 0 else {
@@ -41,6 +58,6 @@ package struct SupportBundle: Sendable {
   mutating func addOmissionsFile(including others: [String]) {
     let lines = others + omissions
     guard !lines.isEmpty else { return }
-    files.append(File(path: "missing.txt", text: lines.map { "\($0)\n" }.joined()))
+    files.append(File(path: "missing.txt", text: lines.map { "\(BundleText.line($0))\n" }.joined()))
   }
 }

@@ -94,6 +94,8 @@ extension Pod {
   /// The last line of an unready container's termination message, with control characters removed.
   var terminationMessage: String? {
     for status in status?.containerStatuses ?? [] where !status.ready {
+      // Another application's output can contain its secrets, and people share reports.
+      if spec?.sidecarNames.contains(status.name) == true { continue }
       guard
         let line = status.lastExit?["message"]?.stringValue?.split(whereSeparator: \.isNewline).last
       else { continue }
