@@ -37,7 +37,7 @@ extension CommandBuilder {
         inspectAdvice(for: pod),
       ]
     }
-    let logs = "logs \(pod.metadata.name) -c \(restart.container) --previous"
+    let logs: ShellCommand = "logs \(pod.metadata.name) -c \(restart.container) --previous"
     return [
       .nextStep(
         "read the log of the container that exited",
@@ -56,7 +56,7 @@ extension CommandBuilder {
   func repairAdvice(for session: SessionReport.Session) -> Advice {
     if let step = session.nextStep { return .nextStep(step) }
     return .nextStep(
-      "inspect the sessions", command: metallb("peers \(session.peer.quotedForShell)"))
+      "inspect the sessions", command: metallb("peers \(session.peer)"))
   }
 
   /// Advice to enable strict ARP and restart kube-proxy. It is not labeled as a fix, because Kubernetes distributions
@@ -64,23 +64,26 @@ extension CommandBuilder {
   var enableStrictARPAdvice: Advice {
     .nextStep(
       "set ipvs.strictARP to true and restart kube-proxy",
-      command: kubectl("edit configmap kube-proxy", in: "kube-system") + " && "
-        + kubectl("rollout restart daemonset kube-proxy", in: "kube-system"))
+      command: [
+        kubectl("edit configmap kube-proxy", in: "kube-system"),
+        kubectl("rollout restart daemonset kube-proxy", in: "kube-system"),
+      ].chained)
   }
 
   /// Returns advice to rename a misspelled annotation, or to edit the Service if that is not possible.
   func correctionAdvice(for warning: AnnotationWarning, of service: Service) -> Advice {
     let value = service.metadata.annotations[warning.key] ?? ""
-    // Tenants control the value, so it must not bring control characters to an administrator's terminal.
-    let isPrintable = value.utf8.count <= 253 && value.utf8.allSatisfy { (32..<127).contains($0) }
-    guard let replacement = warning.replacement, isPrintable else {
+    // Nobody could review the command if its value had to be escaped.
+    let rename = warning.replacement.map {
+      kubectl(
+        "annotate service \(service.metadata.name) \(warning.key)- \($0)=\(value)",
+        in: service.metadata.namespace)
+    }
+    guard let rename, !rename.isOmitted, value.escapedForDisplay == value else {
       return .nextStep("correct the Service", command: edit(service: service.namespacedName))
     }
     return .nextStep(
-      "rename the annotation, which may change the Service's address",
-      command: kubectl(
-        "annotate service \(service.metadata.name) \(warning.key)- \(replacement)=\(value.quotedForShell)",
-        in: service.metadata.namespace))
+      "rename the annotation, which may change the Service's address", command: rename)
   }
 
   /// Returns advice to edit an object that is invalid or probably misconfigured.
@@ -97,12 +100,12 @@ extension CommandBuilder {
   /// Returns advice on how to make an address available in a full pool.
   ///
   /// - Parameter editCommand: The command that edits the pool.
-  func fullPoolAdvice(pool: String, editCommand: String) -> [Advice] {
+  func fullPoolAdvice(pool: String, editCommand: ShellCommand) -> [Advice] {
     [
       .nextStep("add addresses to the pool", command: editCommand),
       .nextStep(
         "alternatively, delete one of the Services that use the pool",
-        command: metallb("status pools \(pool.quotedForShell)")),
+        command: metallb("status pools \(pool)")),
     ]
   }
 
@@ -130,7 +133,7 @@ extension CommandBuilder {
   }
 
   /// Returns a command that changes `spec.extensions` of a pool, or nil if the pool is not an IPAddressPool.
-  func patchExtensionsCommand(for pool: ConfiguredPool, _ extensions: JSONValue) -> String? {
+  func patchExtensionsCommand(for pool: ConfiguredPool, _ extensions: JSONValue) -> ShellCommand? {
     let reference = pool.source.reference
     guard reference.kind == IPAddressPool.resource.kind else { return nil }
     let patch: JSONValue = ["spec": ["extensions": extensions]]

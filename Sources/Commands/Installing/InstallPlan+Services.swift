@@ -104,7 +104,7 @@ extension InstallPlan {
     return [
       .nextStep(
         "if the other load balancer is gone, add its addresses to --addresses, or remove them as follows and install again",
-        command: patches.joined(separator: " && "))
+        command: patches.chained)
     ]
   }
 
@@ -121,11 +121,13 @@ extension InstallPlan {
       "apiVersion": .string(MetalLB.resource.apiVersion), "kind": "MetalLB",
       "metadata": ["name": .string(MetalLB.singletonName)], "spec": fields,
     ]
-    var words = ["install --filename -"]
-    if let image = request.image { words.append("--image \(image)") }
-    words += request.architectures.map { "--architecture \($0.rawValue)" }
-    words += request.addresses.map { "--addresses \($0.quotedForShell)" }
-    let install = commands.metallb(words.joined(separator: " "))
-    return [.nextStep(description, command: "echo '\(object.jsonText)' | \(install)")]
+    var arguments: ShellCommand = "install --filename -"
+    if let image = request.image { arguments = "\(arguments) --image \(image.description)" }
+    for architecture in request.architectures {
+      arguments = "\(arguments) --architecture \(architecture.rawValue)"
+    }
+    for range in request.addresses { arguments = "\(arguments) --addresses \(range)" }
+    let install = commands.metallb(arguments)
+    return [.nextStep(description, command: "echo \(object.jsonText) | \(install)")]
   }
 }

@@ -125,7 +125,7 @@ struct InstallPlan {
   }
 
   /// Returns the nodes' addresses and the command that adds a pool.
-  func addressGuidance(_ style: TerminalStyle) -> String {
+  func addressGuidance(_ style: TerminalStyle) -> TerminalText {
     let rowLimit = 10
     var table = TextTable(header: ["NODE", "ADDRESSES"])
     for node in target.nodes.sortedByName().prefix(rowLimit) {

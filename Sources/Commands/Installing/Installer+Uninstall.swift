@@ -60,7 +60,7 @@ extension Installer {
     return installed
   }
 
-  private func affectedServicesText(_ services: [Service]) -> String {
+  private func affectedServicesText(_ services: [Service]) -> TerminalText {
     var table = TextTable(header: ["SERVICE", "ADDRESSES", "POOL"])
     for service in services where !service.ingressIPs.isEmpty {
       guard let pool = ServiceAnnotations(service.metadata).allocatedFromPool else {

@@ -28,7 +28,7 @@ package struct Installer: Sendable {
   package let client: APIClient
   package let commands: CommandBuilder
   let style: TerminalStyle
-  package let write: @Sendable (String) -> Void
+  package let write: @Sendable (TerminalText) -> Void
   private let specifiedNamespace: String?
   private let timeout: Duration
 
@@ -38,7 +38,7 @@ package struct Installer: Sendable {
   ///   - write: A function that prints complete lines.
   package init(
     client: APIClient, commands: CommandBuilder, namespace: String?, timeout: Duration,
-    style: TerminalStyle, write: @escaping @Sendable (String) -> Void
+    style: TerminalStyle, write: @escaping @Sendable (TerminalText) -> Void
   ) {
     self.client = client
     self.commands = commands

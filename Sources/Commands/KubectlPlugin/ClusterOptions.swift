@@ -5,7 +5,6 @@ import Diagnosis
 import ErrorText
 import KubernetesAPI
 import KubernetesClient
-import KubernetesYAML
 import Reports
 
 /// The options that select the cluster and MetalLB's namespace.
@@ -106,7 +105,7 @@ package struct ClusterOptions: ParsableArguments {
     do {
       return try await body()
     } catch {
-      writeToStandardError("error: \(await errorMessage(for: error))")
+      writeError(error, message: await errorMessage(for: error))
       throw ExitCode.failure
     }
   }
@@ -153,11 +152,11 @@ package enum OutputFormat: String, ExpressibleByArgument, CaseIterable, Sendable
   static var help: ArgumentHelp { ArgumentHelp("Output format.", valueName: "format") }
 
   /// Returns a report in this format, with a trailing newline.
-  func render(text: String, json: JSONValue) throws -> String {
+  func render(text: TerminalText, json: JSONValue) throws -> String {
     switch self {
-    case .table, .wide: text
-    case .json: json.jsonText + "\n"
-    case .yaml: try json.yamlText()
+    case .table, .wide: text.description
+    case .json: json.escapedJSON + "\n"
+    case .yaml: try json.escapedYAML()
     }
   }
 }
@@ -190,7 +189,7 @@ struct InspectionOptions: ParsableArguments {
     do {
       return try await cluster.makeInspector(commandName: commandName, sendsProbes: !noProbe)
     } catch {
-      writeToStandardError("error: \(error.plainText)")
+      writeError(error)
       throw ExitCode(InspectionResult.unclear.exitStatus)
     }
   }

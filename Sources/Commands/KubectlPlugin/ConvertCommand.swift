@@ -8,6 +8,7 @@ import KubernetesClient
 import KubernetesYAML
 import LegacyConfiguration
 import OperatorRendering
+import Reports
 
 package struct ConvertCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
@@ -81,7 +82,7 @@ package struct ConvertCommand: AsyncParsableCommand {
           namespace: cluster.specifiedNamespace, createsSecrets: secrets, to: file)
       }
     } catch {
-      writeToStandardError("error: \(error.plainText)")
+      writeError(error)
       throw ExitCode.failure
     }
   }
@@ -137,7 +138,7 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
       try input.writeConvertedResources(
         to: stdout ? nil : Self.directory.appending(path: "resources.yaml"))
     } catch {
-      writeToStandardError("error: \(error.plainText)")
+      writeError(error)
       throw ExitCode.failure
     }
   }
@@ -179,7 +180,7 @@ extension ConversionInput {
     options.namespace = namespace ?? self.namespace ?? options.namespace
     options.createsSecrets = createsSecrets
     let result = try convert(options)
-    for message in result.messages { writeToStandardError(message) }
+    for message in result.messages { writeToStandardError("\(message)") }
     try writeOutput(result.manifestYAML, to: file)
   }
 }

@@ -3,6 +3,7 @@ import ClusterAccess
 import ClusterModel
 import FoundationEssentials
 import KubernetesAPI
+import Reports
 
 package struct GatherCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(

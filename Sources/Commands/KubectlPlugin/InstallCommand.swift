@@ -101,7 +101,7 @@ struct InstallerOptions: ParsableArguments {
       let installer = Installer(
         client: try await cluster.makeClient(commandName), commands: cluster.commandBuilder,
         namespace: cluster.specifiedNamespace, timeout: timeout?.duration ?? .seconds(300),
-        style: .standardOutput(), write: writeToStandardOutput)
+        style: .standardOutput(), write: { writeToStandardOutput($0.description) })
       do {
         try await body(installer)
         return true

@@ -88,6 +88,11 @@ extension AsyncParsableCommand {
     }
   }
 
+  /// Prints ArgumentParser's message for an invalid command line.
+  package static func writeUsageError(_ error: any Error) {
+    writeToStandardError(TerminalText(verbatim: fullMessage(for: error)))
+  }
+
   /// Runs the subcommand that the arguments select.
   ///
   /// - Throws: An error to pass to `exit(withError:)`. A runtime error is printed here and replaced with an exit code,

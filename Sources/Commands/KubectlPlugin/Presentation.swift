@@ -9,7 +9,7 @@ import Reports
 /// The result of a command, as text and as JSON.
 struct InspectionOutput: Sendable {
   var result: InspectionResult
-  var text: String
+  var text: TerminalText
   var json: JSONValue
   /// Whether the reported problem may be temporary because the speakers are still converging.
   var isTransient = false

@@ -3,6 +3,7 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 import OperatorRendering
+import Reports
 
 package struct RenderCommand: ParsableCommand {
   package static let configuration = CommandConfiguration(

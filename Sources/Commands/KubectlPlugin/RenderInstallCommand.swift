@@ -3,6 +3,7 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 import OperatorRendering
+import Reports
 
 struct RenderInstallCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,3 +1,5 @@
+package import Reports
+
 #if canImport(Glibc)
   private import Glibc
 #else
@@ -8,8 +10,8 @@
 package func writeToStandardOutput(_ text: String) { writeAll(Array(text.utf8), to: STDOUT_FILENO) }
 
 /// Writes text to standard error, followed by a newline by default.
-package func writeToStandardError(_ text: String, terminator: String = "\n") {
-  writeAll(Array((text + terminator).utf8), to: STDERR_FILENO)
+package func writeToStandardError(_ text: TerminalText, terminator: TerminalText = "\n") {
+  writeAll(Array((text + terminator).description.utf8), to: STDERR_FILENO)
 }
 
 /// Writes all bytes to a file descriptor. If a write fails, the remaining bytes are discarded.

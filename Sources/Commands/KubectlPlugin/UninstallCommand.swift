@@ -1,5 +1,6 @@
 import ArgumentParser
 import Installing
+import Reports
 
 struct UninstallCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

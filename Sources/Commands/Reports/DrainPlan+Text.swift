@@ -4,7 +4,7 @@ package import KubernetesAPI
 
 extension DrainPlan {
   /// Returns the output of `plan --drain`.
-  package func text(_ style: TerminalStyle) -> String {
+  package func text(_ style: TerminalStyle) -> TerminalText {
     switch heldConnections {
     case .notCounted: movesText(style)
     case .counted(let count):
@@ -14,7 +14,7 @@ extension DrainPlan {
     }
   }
 
-  private func movesText(_ style: TerminalStyle) -> String {
+  private func movesText(_ style: TerminalStyle) -> TerminalText {
     guard !rows.isEmpty || !undeterminedServices.isEmpty else {
       return "Node \(node) does not announce any addresses.\n"
     }
@@ -59,7 +59,7 @@ extension DrainPlan {
 
 extension TerminalStyle {
   /// The note for a plan that was made without a speaker's view of the nodes.
-  var unverifiedPlanNote: String {
+  var unverifiedPlanNote: TerminalText {
     paragraph(
       "This plan is unverified: no speaker reported the state of the nodes, so it assumes that every eligible node has the required interfaces."
     )

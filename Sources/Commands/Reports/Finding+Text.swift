@@ -48,16 +48,16 @@ extension Finding {
   static let stateWidth = CheckState.warning.label.count
 
   /// Formats the state, the message and the advice.
-  package func text(_ style: TerminalStyle, stateWidth: Int = stateWidth) -> String {
+  package func text(_ style: TerminalStyle, stateWidth: Int = stateWidth) -> TerminalText {
     let label = state.text(style, width: stateWidth)
-    return "\(label)   \(style.wrapped(message, at: stateWidth + 3))\n\(advice.text(style))"
+    return "\(label)   \(style.wrapped("\(message)", at: stateWidth + 3))\n\(advice.text(style))"
   }
 }
 
 extension [Advice] {
   /// The commands that repair the problem.
   var fixes: [String] {
-    compactMap { if case .fix(let command, _) = $0 { command } else { nil } }
+    compactMap { if case .fix(let command, _) = $0 { command.description } else { nil } }
   }
 
   /// The next steps as JSON objects with a `description` and an optional `command`.
@@ -66,21 +66,21 @@ extension [Advice] {
       compactMap { advice in
         guard case .nextStep(let description, let command) = advice else { return nil }
         var object: JSONObject = ["description": .string(description)]
-        object["command"] = command.map { .string($0) }
+        object["command"] = command.map { .string($0.description) }
         return .object(object)
       })
   }
 
   /// Formats the advice. Commands are never wrapped, so that they can be copied.
-  package func text(_ style: TerminalStyle) -> String {
-    map { advice in
+  package func text(_ style: TerminalStyle) -> TerminalText {
+    map { advice -> TerminalText in
       switch advice {
       case .fix(let command, let caveat):
-        "  fix: \(command)\n" + (caveat.map { "  note: \(style.wrapped($0, at: 8))\n" } ?? "")
+        "  fix: \(command)\n" + (caveat.map { "  note: \(style.wrapped("\($0)", at: 8))\n" } ?? "")
       case .nextStep(let description, let command?):
-        "  next step: \(style.wrapped(description + ":", at: 13))\n             \(command)\n"
+        "  next step: \(style.wrapped("\(description):", at: 13))\n             \(command)\n"
       case .nextStep(let description, nil):
-        "  next step: \(style.wrapped(description, at: 13))\n"
+        "  next step: \(style.wrapped("\(description)", at: 13))\n"
       }
     }.joined()
   }

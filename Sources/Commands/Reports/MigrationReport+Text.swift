@@ -2,23 +2,22 @@ import Announcement
 package import ChangePlanning
 import ClusterModel
 package import KubernetesAPI
-import KubernetesYAML
 import MetalLBAPI
 import OperatorRendering
 import ServiceAssignment
 
 extension MigrationReport {
-  package func text(_ style: TerminalStyle) -> String {
+  package func text(_ style: TerminalStyle) -> TerminalText {
     let kept = serviceCount - unhandledServices.count - addressChanges.count { !$0.before.isEmpty }
-    var lines = [
+    var lines: [TerminalText] = [
       "\(kept) of \(serviceCount.counted("Service")) would keep the same address.",
       "\(announcedCount - moves.count) of \(announcedCount.counted("layer 2 Service")) would stay on the same node.",
     ]
-    lines += addressChanges.map(\.description)
+    lines += addressChanges.map { "\($0)" }
     lines += unhandledServices.map {
       "Service \($0) would no longer be handled, because its class differs from spec.loadBalancerClass"
     }
-    lines += moves.map { move in
+    lines += moves.map { move -> TerminalText in
       let what =
         move.expectedNode.map { "would move from \(move.currentNode) to \($0)" }
         ?? "is announced by \(move.currentNode), but would no longer be announced\(move.reason.map { ": \($0.message)" } ?? "")"
@@ -47,13 +46,14 @@ extension MigrationReport {
       lines.append("Some objects were not checked for references to MetalLB:")
       lines += readFailures.map { "  \($0)" }
     }
-    let manifest = try? (suggestedValues ?? suggestedResource)?.yamlText()
+    let manifest = try? (suggestedValues ?? suggestedResource)?.escapedYAML()
     if suggestedValues != nil {
       lines.append("When you switch the chart, keep your values and add these:")
     } else if manifest != nil {
       lines.append("To keep the settings that have a field, use this resource:")
     }
-    return lines.map { style.paragraph($0) }.joined() + (manifest.map { "---\n\($0)" } ?? "")
+    return lines.map { style.paragraph($0) }.joined()
+      + (manifest.map { "---\n" + TerminalText(verbatim: $0) } ?? "")
   }
 
   package var json: JSONValue {

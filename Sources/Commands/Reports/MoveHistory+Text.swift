@@ -4,12 +4,12 @@ import MetalLBAPI
 
 extension MoveHistory {
   /// Formats the moves as a table to be shown below a Service's explanation.
-  package func text(_ style: TerminalStyle = .plain, now: Timestamp) -> String {
-    let failures = nodeFailures.map { "\($0.time.rfc3339)  \($0.message)\n" }.joined()
+  package func text(_ style: TerminalStyle = .plain, now: Timestamp) -> TerminalText {
+    let failures: TerminalText = nodeFailures.map { "\($0.time.rfc3339)  \($0.message)\n" }.joined()
     if let queryFailure {
       return "\nHISTORY\nNot available: \(queryFailure.historyText).\n\(failures)"
     }
-    var text = "\nHISTORY\n"
+    var text: TerminalText = "\nHISTORY\n"
     if entries.isEmpty {
       text += queryFailuresByNode.isEmpty ? "No moves were recorded.\n" : ""
     } else {

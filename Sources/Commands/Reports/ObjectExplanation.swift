@@ -10,7 +10,7 @@ package import NetworkAddresses
 /// The explanation of one pool or one node.
 package struct ObjectExplanation: Sendable {
   package var result: InspectionResult
-  package var text: String
+  package var text: TerminalText
   package var json: JSONValue
 }
 
@@ -30,7 +30,7 @@ extension StatusReport {
     let origin =
       pool.map { " It belongs to pool \($0)." }
       ?? (cluster.canReadPools ? " It does not belong to any pool." : "")
-    var text = "Address \(address) is not assigned to any Service\(scope).\(origin)"
+    var text: TerminalText = "Address \(address) is not assigned to any Service\(scope).\(origin)"
     let retained = (inventory?.retainedAddresses ?? []).filter { $0.address == address }
     for entry in retained {
       let patch: JSONValue = ["data": .object([RetainedAddresses.key(of: entry.service): .null])]
@@ -60,7 +60,7 @@ extension StatusReport {
     json["result"] = .string(InspectionResult.broken.rawValue)
     json["problems"] = [cause].json
     return ObjectExplanation(
-      result: .broken, text: "\(style.wrapped(cause.message))\n\(cause.advice.text(style))",
+      result: .broken, text: "\(style.wrapped("\(cause.message)"))\n\(cause.advice.text(style))",
       json: .object(json))
   }
 
@@ -92,7 +92,7 @@ extension StatusReport {
       || source.map(cluster.reachability) == .reachable
     let usage = "has \(pool.availableCount) of \(pool.totalCount) addresses available"
     var result = InspectionResult.looksHealthy
-    var text: String
+    var text: TerminalText
     if !pool.advertisedProtocols.isEmpty {
       text =
         "Pool \(name) \(usage) and is advertised via \(pool.advertisedProtocols.formattedList())\n\n"
@@ -136,12 +136,13 @@ extension StatusReport {
     let rows = (inventory?.rows ?? []).filter { $0.owners.contains(name) }
     let reasons = restrictions(of: node)
     let related = problems.filter { $0.nodes.contains(name) }
-    var text =
+    var text: TerminalText =
       "Node \(name) announces \(rows.count.counted("Service"))\(canReadServices ? "" : " (some objects could not be read)")"
     text += rows.isEmpty ? "" : ": \(rows.map { "\($0.name)" }.formattedList(limit: 10))"
     text += "\n\n" + self.text(.nodes, name: name, namespace: nil, isWide: true, style: style)
     if !reasons.isEmpty {
-      text += "\nRestrictions:\n" + reasons.map { "  \(style.wrapped($0.text, at: 2))\n" }.joined()
+      text += "\nRestrictions:\n"
+      for reason in reasons { text += "  \(style.wrapped("\(reason.text)", at: 2))\n" }
     } else {
       text +=
         "\nThe node has no restrictions. In layer 2 mode, it announces the Services for which it wins the election.\n"

@@ -6,7 +6,7 @@ extension PlanReport {
   /// Formats the plan as a table, followed by problems and warnings, one per line.
   ///
   /// - Parameter isWide: Whether to also show the pools.
-  package func text(_ style: TerminalStyle, isWide: Bool = false) -> String {
+  package func text(_ style: TerminalStyle, isWide: Bool = false) -> TerminalText {
     var text =
       plan.changes.isEmpty
       ? "No Service addresses would change.\n"

@@ -4,7 +4,7 @@ package import KubernetesAPI
 
 extension RebalancePlan {
   /// Returns the plan that `rebalance` shows.
-  package func text(_ style: TerminalStyle) -> String {
+  package func text(_ style: TerminalStyle) -> TerminalText {
     guard balancedServiceCount > 0 else {
       return style.paragraph(
         "No Services use Balanced placement. To enable it, set spec.extensions.placement to Balanced in an L2Advertisement."

@@ -61,7 +61,7 @@ extension Optional where Wrapped == JSONValue {
 extension TextTable {
   /// - Parameter below: Returns the lines to show below a row, without a trailing newline.
   init<Row: ReportRow>(
-    _ rows: [Row], _ detail: ReportDetail = .overview, below: (Row) -> String? = { _ in nil }
+    _ rows: [Row], _ detail: ReportDetail = .overview, below: (Row) -> TerminalText? = { _ in nil }
   ) {
     let columns = Row.fields.filter { $0.column != nil && $0.minimumDetail <= detail }
     self.init(header: columns.compactMap(\.column))

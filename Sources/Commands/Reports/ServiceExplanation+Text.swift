@@ -8,25 +8,30 @@ extension ServiceExplanation {
   /// Formats the explanation as a headline followed by one line per check.
   ///
   /// - Parameter isWide: Whether to also show the details of passing checks, such as why a pool was skipped.
-  package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
+  package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> TerminalText {
     var text = style.wrapped(headline(style)) + "\n\n"
-    let names = ([Finding.Step.connection.rawValue] + checks.map(\.label)).map(\.count).max() ?? 0
+    let labels: [TerminalText] = checks.map { "\($0.label)" }
+    let names = max(Finding.Step.connection.rawValue.count, labels.map(\.width).max() ?? 0)
     let states = checks.map(\.state.label.count).max() ?? 0
-    for check in checks {
-      let name = check.label.padded(to: names)
+    for (check, label) in zip(checks, labels) {
+      let name = label.padded(to: names)
       let state = check.state.text(style, width: states)
-      let message = style.wrapped(check.message, at: names + states + 4)
-      text += "\(name)  \(state)  \(message)".trimmingTrailingSpaces + "\n"
+      let message = style.wrapped("\(check.message)", at: names + states + 4)
+      let line: TerminalText = "\(name)  \(state)  \(message)"
+      text += line.trimmingTrailingSpaces + "\n"
       guard isWide || check.state != .ok else { continue }
-      let width = check.details.map(\.subject.count).max() ?? 0
-      for detail in check.details {
+      let subjects: [TerminalText] = check.details.map { "\($0.subject)" }
+      let width = subjects.map(\.width).max() ?? 0
+      for (detail, subject) in zip(check.details, subjects) {
         text +=
-          String(repeating: " ", count: names + 4) + detail.subject.padded(to: width)
-          + "  \(style.wrapped(detail.text, at: names + width + 6))\n"
+          TerminalText.spaces(names + 4) + subject.padded(to: width)
+          + "  \(style.wrapped("\(detail.text)", at: names + width + 6))\n"
       }
     }
     // Remove the trailing spaces left behind when a whole message wraps to the next line.
-    if style.isTerminal { text = text.replacing(#/ +\n/#, with: "\n") }
+    if style.isTerminal {
+      text = TerminalText(verbatim: text.description.replacing(#/ +\n/#, with: "\n"))
+    }
     // If a check failed, omit the advice for warnings, because the user could mistake that advice for the fix.
     let failed = checks.filter(\.affectsResult)
     var advice: [Advice] = []
@@ -36,7 +41,7 @@ extension ServiceExplanation {
     return text + advice.text(style)
   }
 
-  private func headline(_ style: TerminalStyle) -> String {
+  private func headline(_ style: TerminalStyle) -> TerminalText {
     let list = addresses.map(\.description).joined(separator: ", ")
     let subject = "Service \(service)" + (list.isEmpty ? "" : " (\(list))")
     switch result {
@@ -72,28 +77,16 @@ extension CheckState {
   var label: String { self == .skipped ? "-" : rawValue }
 
   /// Returns the state's name, padded with spaces and colored if the style supports color.
-  package func text(_ style: TerminalStyle, width: Int) -> String {
-    let space = String(repeating: " ", count: max(0, width - label.count))
+  package func text(_ style: TerminalStyle, width: Int) -> TerminalText {
+    let text: TerminalText = "\(label)"
     let name =
       switch self {
-      case .ok, .unknown: label
-      case .warning: style.warning(label)
-      case .failed: style.error(label)
-      case .skipped: style.faint(label)
+      case .ok, .unknown: text
+      case .warning: style.warning(text)
+      case .failed: style.error(text)
+      case .skipped: style.faint(text)
       }
-    return name + space
-  }
-}
-
-extension String {
-  func padded(to width: Int) -> String {
-    self + String(repeating: " ", count: Swift.max(0, width - count))
-  }
-
-  var trimmingTrailingSpaces: String {
-    var text = self
-    while text.last == " " { text.removeLast() }
-    return text
+    return name + .spaces(width - text.width)
   }
 }
 
@@ -101,7 +94,7 @@ extension ReadIssues {
   private static let undecodableObjectLimit = 5
 
   /// Formats the issues as a footer for a command's output.
-  package func text(commands: CommandBuilder, style: TerminalStyle = .plain) -> String {
+  package func text(commands: CommandBuilder, style: TerminalStyle = .plain) -> TerminalText {
     var commands = commands
     commands.user = user
     var lines = failedRequests.sorted().map { style.paragraph("warning: failed to query \($0)") }

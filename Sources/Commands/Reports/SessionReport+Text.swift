@@ -10,12 +10,12 @@ extension SessionReport {
   private static let failuresFirstThreshold = 20
 
   /// Returns the output of `peers`.
-  package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
+  package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> TerminalText {
     if let emptyReason { return text(of: emptyReason, style) + (isWide ? unselectedNodesText : "") }
     let up = sessions.count(where: \.isEstablished)
     let total = sessions.count.counted("BGP session")
     let unknown = sessions.count { $0.reportedState == nil && !$0.isRejected }
-    var text =
+    var text: TerminalText =
       hasSessionState
       ? "\(up) of \(total) established\(unknown > 0 ? ", \(unknown) in an unknown state" : "")\n\n"
       : "\(total) configured; no speaker reports session state\n\n"
@@ -23,7 +23,7 @@ extension SessionReport {
       sessions.count > Self.failuresFirstThreshold
       ? sessions.filter { !$0.isEstablished } + sessions.filter(\.isEstablished) : sessions
     let table = TextTable(shown, isWide ? .wide : .overview) { session in
-      session.nextStep.map { String([Advice.nextStep($0)].text(style).dropLast()) }
+      session.nextStep.map { [Advice.nextStep($0)].text(style).trimmingTrailingNewline }
     }
     text += table.text(style) + invalidPeerText(style)
     for peer in peersWithoutSessions {
@@ -33,15 +33,15 @@ extension SessionReport {
     return text + (isWide ? unselectedNodesText : "")
   }
 
-  private func text(of reason: EmptyReason, _ style: TerminalStyle) -> String {
-    invalidPeerErrors.isEmpty ? reason.text + "\n" : invalidPeerText(style)
+  private func text(of reason: EmptyReason, _ style: TerminalStyle) -> TerminalText {
+    invalidPeerErrors.isEmpty ? "\(reason.text)\n" : invalidPeerText(style)
   }
 
-  private func invalidPeerText(_ style: TerminalStyle) -> String {
+  private func invalidPeerText(_ style: TerminalStyle) -> TerminalText {
     invalidPeerErrors.values.sorted().map { style.paragraph("error: \($0)") }.joined()
   }
 
-  private var unselectedNodesText: String {
+  private var unselectedNodesText: TerminalText {
     unselectedNodes.map { "BGPPeer \($0.peer) does not select node \($0.node)\n" }.joined()
   }
 
@@ -50,7 +50,7 @@ extension SessionReport {
   /// - Parameter namespace: Limits the output to the routes of Services in this namespace. Nil shows all routes.
   package func routesText(
     _ style: TerminalStyle = .plain, namespace: String? = nil
-  ) -> String {
+  ) -> TerminalText {
     if let emptyReason { return text(of: emptyReason, style) }
     var table = TextTable(
       header: [
@@ -67,7 +67,7 @@ extension SessionReport {
       }
     }
     // Speakers omit routes if the response would be too long.
-    let omissions = sessions.compactMap { session -> String? in
+    let omissions = sessions.compactMap { session -> TerminalText? in
       let listed = session.reportedState?.routes?.count ?? 0
       guard let sent = session.reportedState?.routeCount, sent > listed else { return nil }
       return
@@ -75,7 +75,7 @@ extension SessionReport {
     }
     let unknown = Set(sessions.filter { $0.reportedState == nil }.map(\.node)).sorted()
     let isUnconfirmed = sessions.contains { $0.reportedState?.configured != nil }
-    let note =
+    let note: TerminalText =
       isUnconfirmed
       ? "These routes are configured. frr-k8s does not report whether it sent them.\n" : ""
     return table.text(style) + omissions.joined() + note

@@ -29,9 +29,9 @@ extension StatusReport {
   /// - Parameter showsProblemsFirst: Whether the problems precede the tables, for output whose end may be cut off.
   package func text(
     _ style: TerminalStyle = .plain, showsProblemsFirst: Bool = false, commands: CommandBuilder
-  ) -> String {
+  ) -> TerminalText {
     let verdict = style.paragraph(headline(style))
-    var text = "\n"
+    var text: TerminalText = "\n"
     if let components = cluster.components?.all, !components.isEmpty {
       text += TextTable(components).text(style) + "\n"
     }
@@ -63,12 +63,12 @@ extension StatusReport {
         followedBy: commands.metallb("explain NAME"))
     }
     let rest = readIssues.text(commands: commands, style: style)
-    let lines = Self.lineLimit - (verdict + text + rest).count { $0 == "\n" }
+    let lines = Self.lineLimit - (verdict + text + rest).lineCount
     let findings = problemText(style, limit: Self.rowLimit, lines: lines, commands: commands) + rest
     return verdict + (showsProblemsFirst ? findings + text : text + findings)
   }
 
-  private func headline(_ style: TerminalStyle) -> String {
+  private func headline(_ style: TerminalStyle) -> TerminalText {
     guard problems.first?.reason != .notInstalled else {
       return style.error("MetalLB is not installed")
     }
@@ -77,7 +77,7 @@ extension StatusReport {
     switch result {
     case .works:
       guard !problems.isEmpty else { return "\(place) is healthy" }
-      return "\(place) is running, with \(style.warning(problems.count.counted("warning")))"
+      return "\(place) is running, with \(style.warning("\(problems.count.counted("warning"))"))"
     case .looksHealthy where mayLackRoute:
       return "\(place) is running, but \(style.warning("clients may not reach some addresses"))"
     case .looksHealthy:
@@ -103,17 +103,17 @@ extension StatusReport {
   /// Formats the complete list of problems, without the overview tables.
   package func allProblemsText(
     _ style: TerminalStyle = .plain, commands: CommandBuilder
-  ) -> String {
+  ) -> TerminalText {
     let text = problemText(style, commands: commands)
-    let none =
+    let none: TerminalText =
       result == .unclear
       ? "No problems found in the resources that could be read.\n" : "No problems found.\n"
-    return (text.isEmpty ? none : String(text.dropFirst()))
+    return (text.isEmpty ? none : TerminalText(verbatim: String(text.description.dropFirst())))
       + readIssues.text(commands: commands, style: style)
   }
 
   private func truncationNotice(rowCount count: Int, view: StatusView, commands: CommandBuilder)
-    -> String
+    -> TerminalText
   {
     count > Self.rowLimit
       ? "… and \(count - Self.rowLimit) more: \(commands.metallb("status \(view.rawValue)"))\n" : ""
@@ -124,16 +124,16 @@ extension StatusReport {
   ///   - lines: The maximum number of lines, or nil for no limit.
   func problemText(
     _ style: TerminalStyle = .plain, limit: Int? = nil, lines: Int? = nil, commands: CommandBuilder
-  ) -> String {
+  ) -> TerminalText {
     guard !problems.isEmpty else { return "" }
     let width = problems.map(\.state.rawValue.count).max() ?? 0
-    var text = "\nPROBLEMS\n"
+    var text: TerminalText = "\nPROBLEMS\n"
     // Reserve three lines for the blank line, the heading, and the count of remaining problems.
     var left = (lines ?? .max) - 3
     var shown = 0
     for problem in problems.prefix(limit ?? problems.count) {
       let entry = problem.text(style, stateWidth: width)
-      left -= entry.count { $0 == "\n" }
+      left -= entry.lineCount
       guard left >= 0 || shown == 0 else { break }
       text += entry
       shown += 1
@@ -153,7 +153,7 @@ extension StatusReport {
   package func page(
     _ view: StatusView, name: String?, namespace: String?, isWide: Bool,
     _ style: TerminalStyle = .plain, commands: CommandBuilder
-  ) throws(InspectionError) -> String {
+  ) throws(InspectionError) -> TerminalText {
     if let name, !names(in: view, namespace: namespace).contains(name) {
       throw notFoundError(name, in: view, namespace: namespace)
     }
@@ -198,7 +198,7 @@ extension StatusReport {
   package func text(
     _ view: StatusView, name: String?, namespace: String?, isWide: Bool,
     style: TerminalStyle = .plain
-  ) -> String {
+  ) -> TerminalText {
     switch view {
     case .services: serviceText(name: name, namespace: namespace, isWide: isWide, style: style)
     case .pools: poolText(name: name, style: style)
@@ -224,19 +224,20 @@ extension StatusReport {
 
   private func serviceText(
     name: String?, namespace: String?, isWide: Bool, style: TerminalStyle
-  ) -> String {
+  ) -> TerminalText {
     let table = TextTable(serviceRows(name: name, namespace: namespace), isWide ? .wide : .list)
     guard table.isEmpty else { return table.text(style) }
     guard hasAllServices(in: namespace) else {
-      return cluster.readFailureMessage("Services", Service.resource) + "\n"
+      return "\(cluster.readFailureMessage("Services", Service.resource))\n"
     }
     return "No Services of type LoadBalancer found"
       + (namespace.map { " in namespace \($0). Use -A to list all namespaces" } ?? "") + ".\n"
   }
 
   /// Formats one line for each assigned address, followed by the available ranges.
-  private func poolText(name: String?, style: TerminalStyle) -> String {
-    cluster.configuration.pools.filter { name == nil || $0.name == name }.map { pool in
+  private func poolText(name: String?, style: TerminalStyle) -> TerminalText {
+    cluster.configuration.pools.filter { name == nil || $0.name == name }.map {
+      pool -> TerminalText in
       let rows = (inventory?.rows ?? []).filter { $0.pool == pool.name }
       var held: [IPAddress: [ServiceInventory.Row]] = [:]
       for row in rows { for address in row.addresses { held[address, default: []].append(row) } }
@@ -251,11 +252,13 @@ extension StatusReport {
         return (table.isEmpty ? "" : table.text(style))
           + "Cannot list the available addresses of pool \(pool.name), because not all Services could be read.\n"
       }
-      return (table.isEmpty ? "Pool \(pool.name) has no assigned addresses.\n" : table.text(style))
-        + retainedAddresses(in: pool.name).map {
-          "Retained: \($0.address) for \($0.service), for another \($0.until.duration(since: cluster.now).ageText)\n"
-        }.joined()
-        + "Available: \(availableRangesText(of: pool, assigned: Array(held.keys)))\n"
+      var text =
+        table.isEmpty ? "Pool \(pool.name) has no assigned addresses.\n" : table.text(style)
+      for entry in retainedAddresses(in: pool.name) {
+        text +=
+          "Retained: \(entry.address) for \(entry.service), for another \(entry.until.duration(since: cluster.now).ageText)\n"
+      }
+      return text + "Available: \(availableRangesText(of: pool, assigned: Array(held.keys)))\n"
     }.joined(separator: "\n")
   }
 

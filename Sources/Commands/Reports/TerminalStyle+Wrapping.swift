@@ -1,25 +1,28 @@
+package import Diagnosis
+
 /// Line wrapping for terminals. Piped or redirected output is not wrapped, so line-oriented tools can process it.
 extension TerminalStyle {
   /// The minimum width of wrapped text, in columns. If the line has less room left, the text starts on the next line.
   static let minimumWidth = 28
 
   /// Returns whether the text can be wrapped to fit between `column` and the right margin.
-  func hasRoom(for text: String, at column: Int) -> Bool {
-    let longest = text.words(maximumWidth: width - column).map(\.visibleWidth).max() ?? 0
+  func hasRoom(for text: TerminalText, at column: Int) -> Bool {
+    let longest =
+      text.description.words(maximumWidth: width - column).map(\.visibleWidth).max() ?? 0
     return width - column >= max(Self.minimumWidth, longest)
   }
 
   /// Wraps text at word boundaries and aligns all lines at the same column. If the text does not fit there, it starts
   /// on the next line with less indentation.
-  func wrapped(_ text: String, at column: Int = 0) -> String {
+  func wrapped(_ text: TerminalText, at column: Int = 0) -> TerminalText {
     guard isTerminal else { return text }
     guard column <= 2 || hasRoom(for: text, at: column) else {
       let left = hasRoom(for: text, at: 10) ? 10 : 2
-      return "\n" + String(repeating: " ", count: left) + wrapped(text, at: left)
+      return "\n" + .spaces(left) + wrapped(text, at: left)
     }
     var lines: [String] = []
     var length = 0
-    for word in text.words(maximumWidth: width - column) {
+    for word in text.description.words(maximumWidth: width - column) {
       let count = word.visibleWidth
       if let last = lines.last, length + 1 + count <= width - column || last.isEmpty {
         lines[lines.count - 1] += last.isEmpty ? word : " \(word)"
@@ -29,7 +32,7 @@ extension TerminalStyle {
         length = count
       }
     }
-    return lines.joined(separator: "\n" + String(repeating: " ", count: column))
+    return lines.map(TerminalText.init(verbatim:)).joined(separator: "\n" + .spaces(column))
   }
 
   /// Returns text that replaces the contents of the screen. Lines that do not fit are omitted, so that the first line
@@ -40,7 +43,7 @@ extension TerminalStyle {
     let rows = { (line: String) in max(1, (line.visibleWidth + width - 1) / width) }
     // The cursor occupies the last row.
     if lines.map(rows).reduce(0, +) >= height {
-      let notice = faint("… run the command without --watch to see the full report")
+      let notice = faint("… run the command without --watch to see the full report").description
       var freeRows = height - 1 - rows(notice)
       let visible = lines.prefix { line in
         freeRows -= rows(line)
@@ -52,10 +55,11 @@ extension TerminalStyle {
   }
 
   /// Wraps text at word boundaries and appends a newline.
-  package func paragraph(_ text: String) -> String { wrapped(text) + "\n" }
+  package func paragraph(_ text: TerminalText) -> TerminalText { wrapped(text) + "\n" }
 
   /// Formats a sentence followed by a command. The command is never wrapped, so that it can be copied.
-  package func sentence(_ sentence: String, followedBy command: String) -> String {
+  package func sentence(_ sentence: TerminalText, followedBy command: ShellCommand) -> TerminalText
+  {
     isTerminal ? "\(wrapped(sentence))\n  \(command)\n" : "\(sentence) \(command)\n"
   }
 }

@@ -17,17 +17,17 @@ package struct TerminalStyle: Sendable, Hashable {
   package static let plain = TerminalStyle(isTerminal: false, hasColor: false)
 
   /// Returns text that overwrites the current line.
-  package func progressLine(_ text: String) -> String {
-    "\r\u{1B}[K" + faint(String(text.prefix(width - 1)))
+  package func progressLine(_ text: String) -> TerminalText {
+    "\r\u{1B}[K" + faint("\(text.prefix(width - 1))")
   }
 
-  package var clearLineSequence: String { isTerminal ? "\r\u{1B}[K" : "" }
-  package func faint(_ text: String) -> String { colored("2", text) }
-  package func bold(_ text: String) -> String { colored("1", text) }
-  package func error(_ text: String) -> String { colored("31", text) }
-  package func warning(_ text: String) -> String { colored("33", text) }
+  package var clearLineSequence: TerminalText { isTerminal ? "\r\u{1B}[K" : "" }
+  package func faint(_ text: TerminalText) -> TerminalText { colored(2, text) }
+  package func bold(_ text: TerminalText) -> TerminalText { colored(1, text) }
+  package func error(_ text: TerminalText) -> TerminalText { colored(31, text) }
+  package func warning(_ text: TerminalText) -> TerminalText { colored(33, text) }
 
-  private func colored(_ code: String, _ text: String) -> String {
+  private func colored(_ code: Int, _ text: TerminalText) -> TerminalText {
     hasColor ? "\u{1B}[\(code)m\(text)\u{1B}[0m" : text
   }
 }

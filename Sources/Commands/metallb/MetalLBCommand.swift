@@ -88,7 +88,7 @@ struct MetalLBCommand: AsyncParsableCommand {
     guard exitCode(for: error) == .validationFailure,
       daemons.contains(where: { $0.configuration.commandName == command })
     else { exit(withError: error) }
-    writeToStandardError(fullMessage(for: error))
+    writeUsageError(error)
     exit(withError: ExitCode.failure)
   }
 

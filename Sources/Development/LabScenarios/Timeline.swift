@@ -78,14 +78,14 @@ package final class Timeline: Sendable {
     _ title: String, since begin: ContinuousClock.Instant, _ body: () async throws -> Value
   ) async throws -> Value {
     guard style.isTerminal else { return try await body() }
-    defer { write(style.clearLineSequence) }
+    defer { write(style.clearLineSequence.description) }
     return try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { [self] in
         while !Task.isCancelled {
           let now = ContinuousClock.now
           let line = TimelineText.line(
             at: now - start, duration: now - begin, title: title, result: "…")
-          write(style.progressLine(line))
+          write(style.progressLine(line).description)
           try? await Task.sleep(for: .milliseconds(100))
         }
       }
@@ -96,7 +96,9 @@ package final class Timeline: Sendable {
 
   private func printHeaderIfNeeded() {
     let hasHeader = state.withLock { exchange(&$0.hasPrintedHeader, with: true) }
-    if !hasHeader { write(style.faint(TimelineText.header) + "\n") }
+    if !hasHeader {
+      write(style.faint(TerminalText(verbatim: TimelineText.header)).description + "\n")
+    }
   }
 
   private func record(
@@ -108,7 +110,7 @@ package final class Timeline: Sendable {
       isSuccess: isSuccess, measurements: outcome.measurements)
     state.withLock { $0.steps.append(step) }
     let lines = TimelineText.lines(step)
-    write((isSuccess ? lines : style.error(lines)) + "\n")
+    write((isSuccess ? lines : style.error(TerminalText(verbatim: lines)).description) + "\n")
   }
 
   /// All steps and their results as JSON.

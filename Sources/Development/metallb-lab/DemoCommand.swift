@@ -62,7 +62,8 @@ struct DemoCommand: AsyncParsableCommand {
         do {
           let summary = try await scenario.run()
           try report(timeline, summary, isComplete: true)
-          writeToStandardOutput("\n\(TerminalStyle.standardOutput().bold(summary.text))\n")
+          writeToStandardOutput(
+            "\n\(TerminalStyle.standardOutput().bold(TerminalText(verbatim: summary.text)))\n")
           if keep { try await lab.keepRunning(session) }
         } catch {
           try report(timeline, ScenarioSummary(), isComplete: false)

@@ -4,6 +4,7 @@ import LabCluster
 import LabScenarios
 import NetworkLab
 import OperatorRendering
+import Reports
 
 /// The options shared by all commands that start a cluster.
 struct LabOptions: ParsableArguments {
@@ -152,7 +153,9 @@ struct LabOptions: ParsableArguments {
           session: session, timeline: timeline, manifest: manifest, settingSwitches: changes)
         return try await body(scenario, session)
       } catch {
-        if !Task.isCancelled { writeToStandardError(await session.diagnostics()) }
+        if !Task.isCancelled {
+          writeToStandardError(TerminalText(verbatim: await session.diagnostics()))
+        }
         throw error
       }
     }

@@ -49,7 +49,8 @@ extension Timeline {
 
   /// Prints the results, and also writes them to a JSON file if `path` is not nil.
   func report(_ text: String, _ summary: JSONValue, to path: String?) throws {
-    writeToStandardOutput("\n\(TerminalStyle.standardOutput().bold(text))\n")
+    writeToStandardOutput(
+      "\n\(TerminalStyle.standardOutput().bold(TerminalText(verbatim: text)))\n")
     guard let path else { return }
     let document: JSONValue = ["steps": json, "summary": summary]
     try LabFiles.write(document.prettyPrinted() + "\n", to: path)

@@ -67,12 +67,14 @@ import Testing
   ) throws {
     add(failure)
     try connect(from: "192.0.2.1")
-    #expect(explanation.result == .broken, "\(explanation.text())")
+    #expect(explanation.result == .broken, "\(explanation.text().description)")
     let reason = explanation.cause?.reason
     probes.connectionAttempts = []
     try connect()
     let affectsOnlyNodes = [.timeout, .refusal, .forwarding].contains(failure)
-    #expect(explanation.result == (affectsOnlyNodes ? .works : .unclear), "\(explanation.text())")
+    #expect(
+      explanation.result == (affectsOnlyNodes ? .works : .unclear),
+      "\(explanation.text().description)")
     #expect(explanation.checks.contains { $0.state == .warning && $0.reason == reason })
   }
 
@@ -83,7 +85,7 @@ import Testing
     add(failure)
     try connect(.timedOut)
     try connect(to: target.0, port: target.1)
-    #expect(explanation.result == .broken, "\(explanation.text())")
+    #expect(explanation.result == .broken, "\(explanation.text().description)")
   }
 
   @Test(arguments: [(.timeout, .unclear), (.otherHost, .broken)] as [(Failure, InspectionResult)])
@@ -93,7 +95,7 @@ import Testing
     add(failure)
     try connect()
     probes.responses["worker-2"]?.path?.arrivals = []
-    #expect(explanation.result == result, "\(explanation.text())")
+    #expect(explanation.result == result, "\(explanation.text().description)")
   }
 
   @Test(arguments: [("UDP", 80), ("SCTP", 81), ("TCP", 81)])
@@ -102,8 +104,8 @@ import Testing
   ) throws {
     cluster.service.spec?.ports?.append(.init(protocol: .init(rawValue: name), port: port))
     try connect()
-    #expect(explanation.result == .looksHealthy, "\(explanation.text())")
-    #expect(explanation.text().prefix { $0 != "\n" }.contains("port \(port)"))
+    #expect(explanation.result == .looksHealthy, "\(explanation.text().description)")
+    #expect(explanation.text().description.prefix { $0 != "\n" }.contains("port \(port)"))
   }
 
   @Test mutating func `A Service with an untested family is not reported as working`() {
@@ -112,8 +114,8 @@ import Testing
       $0.spec?.clusterIPs = ["10.96.0.1", "fd00::1"]
       $0.spec?.ipFamilyPolicy = "RequireDualStack"
     }
-    #expect(explanation.result == .looksHealthy, "\(explanation.text())")
-    #expect(explanation.text().contains("port 80 of 2001:db8::8"))
+    #expect(explanation.result == .looksHealthy, "\(explanation.text().description)")
+    #expect(explanation.text().description.contains("port 80 of 2001:db8::8"))
   }
 
   @Test(arguments: DataPlane.allCases)
@@ -121,7 +123,7 @@ import Testing
     throws
   {
     probes.responses["worker-2"]?.dataPlane = dataPlane
-    #expect(explanation.checks.allSatisfy { $0.state == .ok }, "\(explanation.text())")
+    #expect(explanation.checks.allSatisfy { $0.state == .ok }, "\(explanation.text().description)")
     cluster.service.spec?.loadBalancerSourceRanges = ["10.1.0.0/24"]
     try connect(.timedOut)
     let reasons = explanation.checks.map(\.reason)

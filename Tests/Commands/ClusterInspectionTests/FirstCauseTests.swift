@@ -176,7 +176,7 @@ struct FirstCauseTests {
       try report.explanation(ofNode: "worker-2", commands: CommandBuilder()),
     ] {
       #expect(explanation.result == .broken)
-      #expect(explanation.text.contains(setup.mention))
+      #expect(explanation.text.description.contains(setup.mention))
     }
   }
 

@@ -81,12 +81,13 @@ import Testing
     let survey = ServiceInventory([shop.service], in: shop.snapshot)
     #expect(survey.retainedAddresses.map(\.service.name) == ["old"])
     let report = StatusReport(shop.snapshot, inventory: survey)
-    let text = report.text(.pools, name: nil, namespace: nil, isWide: false)
+    let text = report.text(.pools, name: nil, namespace: nil, isWide: false).description
     #expect(text.contains("shop/old") && text.contains("Available: 192.0.2.1-"))
     #expect(report.json(.pools)[0]?["retained"]?[0]?["service"] == "shop/old")
     let address = try #require(IPAddress("192.0.2.0"))
     #expect(
       report.explanation(ofUnusedAddress: address, style: .plain, commands: CommandBuilder()).text
+        .description
         .contains("shop/old"))
   }
 }

@@ -46,7 +46,7 @@ import Testing
     let check = try handoverCheck(["worker-2": .covered(chain: (1...length).map { "worker-\($0)" })]
     )
     #expect(check.reason == (length > 16 ? .longHandoverChain : nil))
-    #expect(check.advice.text(.plain).contains("maxNextHops") == (length > 16))
+    #expect(check.advice.text(.plain).description.contains("maxNextHops") == (length > 16))
   }
 
   @Test func `Upstream speakers are reported without a query`() throws {

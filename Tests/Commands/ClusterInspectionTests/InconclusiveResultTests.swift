@@ -115,13 +115,16 @@ import Testing
     scenario: Scenario
   ) throws {
     let explanation = try scenario.explain()
-    #expect(explanation.result == .unclear, "\(explanation.text())")
-    #expect(explanation.cause?.reason == scenario.expectedCause, "\(explanation.text())")
+    #expect(explanation.result == .unclear, "\(explanation.text().description)")
+    #expect(
+      explanation.cause?.reason == scenario.expectedCause, "\(explanation.text().description)")
     #expect(explanation.checks.flatMap(\.advice).fixes.isEmpty)
   }
 
   @Test func `The output for each scenario matches the golden file`() throws {
-    let sections = try Self.scenarios.map { "# \($0.testDescription)\n\(try $0.explain().text())" }
+    let sections = try Self.scenarios.map {
+      "# \($0.testDescription)\n\(try $0.explain().text().description)"
+    }
     try expectGolden(sections.joined(separator: "\n"), "explain-inconclusive.txt")
   }
 

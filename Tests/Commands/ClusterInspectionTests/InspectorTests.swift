@@ -308,7 +308,7 @@ import Timekeeping
       let explanation = try await withFakeSpeakers(fixture) {
         try await fixture.inspectorWithLongTimeouts().explain(fixture.serviceName).service
       }
-      let text = explanation.text()
+      let text = explanation.text().description
       // An ARP reply does not show that a UDP Service receives traffic.
       #expect(explanation.result == .looksHealthy, "\(text)")
       let (owner, probingNode) = (fixture.nodeNames[0], fixture.nodeNames[1])
@@ -370,7 +370,7 @@ import Timekeeping
         try await fixture.inspectorWithLongTimeouts().explain(fixture.serviceName).service
       }
       let failed = explanation.checks.filter { $0.state == .failed }
-      #expect(failed.map(\.label) == ["endpoints"], "\(explanation.text())")
+      #expect(failed.map(\.label) == ["endpoints"], "\(explanation.text().description)")
     }
   }
 
@@ -425,7 +425,7 @@ import Timekeeping
           history.queryFailuresByNode
             == Dictionary(uniqueKeysWithValues: fixture.nodeNames.map { ($0, busy) }))
         // Below the heading, expect one warning per speaker and no line claiming that the history is empty.
-        let lines = history.text(now: now).split(separator: "\n").dropFirst()
+        let lines = history.text(now: now).description.split(separator: "\n").dropFirst()
         #expect(lines.count == fixture.nodeNames.count)
         for node in fixture.nodeNames { #expect(lines.contains { $0.contains(node) }, "\(lines)") }
         let failed = try await inspector.status(queriesSpeakers: true).readIssues.failedRequests
@@ -524,7 +524,7 @@ import Timekeeping
       let before = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
       let explanation = try await fixture.inspector(probes: false).explain(fixture.serviceName)
         .service
-      #expect(explanation.result == .looksHealthy, "\(explanation.text())")
+      #expect(explanation.result == .looksHealthy, "\(explanation.text().description)")
       let after = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
       #expect(before.items == after.items)
     }
@@ -561,11 +561,11 @@ import Timekeeping
       assigned.message = "announcing from node \"\(fixture.nodeNames[0])\" with protocol \"layer2\""
       _ = try await fixture.cluster.client.create(assigned)
       let explanation = try await fixture.inspector(user).explain(fixture.serviceName)
-      let text = explanation.service.text()
+      let text = explanation.service.text().description
       #expect(explanation.service.result != .broken, "\(text)")
       #expect(text.contains("address     ok       192.0.2.3\n"), "\(text)")
       #expect(text.contains("owner       ok       \(fixture.nodeNames[0])"), "\(text)")
-      let missing = explanation.readIssues.text(commands: CommandBuilder())
+      let missing = explanation.readIssues.text(commands: CommandBuilder()).description
       #expect(!explanation.readIssues.forbiddenResources.isEmpty)
       #expect(missing.contains("--clusterrole=metallb-tools-view"))
     }
@@ -623,8 +623,8 @@ import Timekeeping
       try fixture.cluster.inject(.status(code), ["configurationstates"], verbs: [verb])
       let explanation = try await fixture.inspector().explain(fixture.serviceName)
       let text =
-        explanation.service.text()
-        + explanation.readIssues.text(commands: fixture.inspector().commands)
+        explanation.service.text().description
+        + explanation.readIssues.text(commands: fixture.inspector().commands).description
       let probe = explanation.service.checks.first { $0.step == .neighborResolution }
       #expect(probe?.reason == .speakerUnresponsive, "\(text)")
       #expect(!text.contains(ReadFailureReason.forbidden.text), "\(text)")
@@ -748,7 +748,8 @@ import Timekeeping
       )
       let unchecked = try await viewer.unavailableWebhooks(probingIn: namespace)
       #expect(!unchecked.contains { $0.service.namespace == namespace })
-      #expect(viewer.readIssues.text(commands: CommandBuilder()).contains("not checked"))
+      #expect(
+        viewer.readIssues.text(commands: CommandBuilder()).description.contains("not checked"))
       try await client.delete(registrations, name)
     }
   }
@@ -811,7 +812,7 @@ import Timekeeping
       let status = try await fixture.inspector(probes: false).status()
       #expect(status.pools.map(\.name) == ["gold"])
       #expect(status.inventory?.rows.map(\.state) == [.announced])
-      let text = status.readIssues.text(commands: CommandBuilder())
+      let text = status.readIssues.text(commands: CommandBuilder()).description
       #expect(text.contains("bgppeers in \(fixture.cluster.namespace): "), "\(text)")
       let (peers, _) = try await fixture.inspector(probes: false).sessions()
       #expect(peers.result == .unclear)
@@ -826,7 +827,7 @@ import Timekeeping
       #expect(owner?.state == .ok)
       #expect(
         fixture.nodeNames.contains { owner?.message.hasPrefix($0) == true },
-        "\(explanation.service.text())")
+        "\(explanation.service.text().description)")
       // Kinds that the server does not serve are not reported as unreadable.
       #expect(explanation.readIssues.forbiddenResources == [])
       #expect(explanation.readIssues.failedRequests == [])

@@ -189,7 +189,7 @@ import Testing
 
   @Test func `The output for each problem matches the golden file`() throws {
     let sections = Self.scenarios.map {
-      "# \($0.testDescription)\n\($0.report.allProblemsText(commands: CommandBuilder()))"
+      "# \($0.testDescription)\n\($0.report.allProblemsText(commands: CommandBuilder()).description)"
     }
     try expectGolden(sections.joined(separator: "\n"), "status-problems.txt")
   }
@@ -252,7 +252,8 @@ import Testing
     )
     .text(.pools, name: nil, namespace: nil, isWide: false)
     #expect(
-      text.mentions("192.0.2.1-192.0.2.7", "192.0.2.10-192.0.2.254", "192.0.3.1-192.0.3.254"),
+      text.description.mentions(
+        "192.0.2.1-192.0.2.7", "192.0.2.10-192.0.2.254", "192.0.3.1-192.0.3.254"),
       "\(text)")
   }
 

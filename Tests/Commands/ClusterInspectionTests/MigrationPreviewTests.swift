@@ -72,7 +72,7 @@ struct MigrationPreviewTests {
       let report = try await inspector.migrationReport()
       #expect(report.hasDifferences)
       #expect(report.prunedFields.map(\.path) == ["spec.future", "spec.nodeSelectors[].weight"])
-      #expect(report.text(.plain).contains("spec.future of L2Advertisement office"))
+      #expect(report.text(.plain).description.contains("spec.future of L2Advertisement office"))
     }
   }
 }

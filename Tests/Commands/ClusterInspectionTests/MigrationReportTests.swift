@@ -32,7 +32,7 @@ import Testing
   @Test func `No changes are reported when both implementations agree`() throws {
     let report = report(try upstreamCluster())
     #expect(!report.hasDifferences)
-    try expectGolden(report.text(.plain), "migration.txt")
+    try expectGolden(report.text(.plain).description, "migration.txt")
   }
 
   /// Compares upstream speakers that have extra flags with the workloads for a MetalLB resource.
@@ -66,7 +66,7 @@ import Testing
     }
     let lost = try report(shop, flags: flags)
     #expect(lost.moves.map(\.expectedNode) == [nil])
-    try expectGolden(lost.text(.plain), "migration-settings.txt")
+    try expectGolden(lost.text(.plain).description, "migration-settings.txt")
     let spec = try #require(lost.json["suggestedResource"]).decode(MetalLB.self).spec
     #expect(try !report(shop, flags: flags, spec: spec).hasDifferences)
   }
@@ -99,7 +99,7 @@ import Testing
     let report = report(try upstreamCluster { $0.layer2Owners = [(other, 3)] })
     #expect(report.moves.map(\.expectedNode) == [agreed])
     #expect(report.moves.map(\.currentNode) == [other])
-    try expectGolden(report.text(.plain), "migration-move.txt")
+    try expectGolden(report.text(.plain).description, "migration-move.txt")
   }
 
   @Test func `If no node is eligible, the reason is a sentence in text and a key in JSON`() throws {
@@ -110,7 +110,7 @@ import Testing
         $0.pools.append(ShopCluster.pool("other", ["198.51.100.0/29"]))
       })
     let reason = try #require(report.moves.first?.reason)
-    #expect(report.text(.plain).contains(reason.message))
+    #expect(report.text(.plain).description.contains(reason.message))
     #expect(report.json["moves"]?[0]?["reason"]?.stringValue == "IPNotAllowed")
   }
 

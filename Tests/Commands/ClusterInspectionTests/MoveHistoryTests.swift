@@ -32,7 +32,7 @@ import Testing
     ])
     #expect(history.entries.map(\.node) == ["worker-2", "worker-1"])
     #expect(history.shortestHistory?.node == "worker-2")
-    try expectGolden(history.text(now: Self.start), "explain-history.txt")
+    try expectGolden(history.text(now: Self.start).description, "explain-history.txt")
     #expect(history.json[0]?["downtimeMilliseconds"] == 740)
     #expect(history.json[1]?["to"] == "worker-1")
   }
@@ -54,13 +54,13 @@ import Testing
     history.recordNodeFailures(from: [event(12), event(11), event(9, "nodeAssigned"), event(900)])
     #expect(
       history.nodeFailures.map(\.time) == [11, 900].map { Self.start.advanced(by: .seconds($0)) })
-    let text = history.text(now: Self.start)
+    let text = history.text(now: Self.start).description
     #expect(text.contains("2027-01-15T08:00:11Z  \(event(11).message ?? "")\n"))
     #expect(history.json[1]?["cause"] == "nodeFailure")
   }
 
   @Test func `If no speaker was queried, the history is empty and shows the reason`() {
-    let text = MoveHistory([:], queryFailure: .upstream).text(now: Self.start)
+    let text = MoveHistory([:], queryFailure: .upstream).text(now: Self.start).description
     #expect(text.contains(ProbeReport.QueryFailure.upstream.historyText))
   }
 }

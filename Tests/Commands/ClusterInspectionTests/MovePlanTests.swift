@@ -32,8 +32,8 @@ import Testing
     #expect(plan.rows.first?.nextNodes.count == 1 && plan.rows.first?.nextNodes != ["worker-2"])
     #expect(plan.rows.first?.movesOnCordon == false)
     #expect(!plan.isDisruptive)
-    #expect(plan.text(.plain).contains("drainOn"))
-    try expectGolden(plan.text(.plain), "plan-drain.txt")
+    #expect(plan.text(.plain).description.contains("drainOn"))
+    try expectGolden(plan.text(.plain).description, "plan-drain.txt")
     #expect(drainPlan(for: "worker-1", in: ShopCluster()).rows.isEmpty)
   }
 
@@ -78,13 +78,13 @@ import Testing
     for other in ["worker-1", "worker-3"] {
       let plan = drainPlan(withInterfaceOn: ["worker-2", other], isBalanced: isBalanced)
       #expect(plan.rows.map(\.nextNodes) == [[other]])
-      #expect(!plan.isInconclusive && !plan.text(.plain).contains("unverified"))
+      #expect(!plan.isInconclusive && !plan.text(.plain).description.contains("unverified"))
     }
   }
 
   @Test func `A plan without the view of a speaker is labeled as unverified`() {
     let plan = drainPlan(withInterfaceOn: nil, isBalanced: false)
-    #expect(plan.text(.plain).contains("unverified") && plan.json["verified"] == false)
+    #expect(plan.text(.plain).description.contains("unverified") && plan.json["verified"] == false)
     #expect(plan.isInconclusive)
     #expect(!drainPlan(for: "worker-2", in: ShopCluster()).isInconclusive)
   }
@@ -108,7 +108,7 @@ import Testing
     #expect(plan("worker-1", connections: 0).progress.exitStatus.rawValue == 0)
     #expect(plan("worker-1", connections: 17).progress.exitStatus.rawValue == 3)
     #expect(plan("worker-1", connections: 17).json["heldConnections"] == 17)
-    #expect(plan("worker-1", connections: 17).text(.plain).contains("17"))
+    #expect(plan("worker-1", connections: 17).text(.plain).description.contains("17"))
     #expect(plan("worker-2", connections: 0).progress.exitStatus.rawValue == 3)
     let alone = ShopCluster { $0.speakers = [ShopCluster.speaker(on: "worker-2")] }
     #expect(plan("worker-2", connections: 0, alone).progress.exitStatus.rawValue == 2)
@@ -168,7 +168,7 @@ import Testing
       })
     #expect(plan.rows.first?.movesOnCordon == true)
     #expect(plan.rows.first?.nextNodes.count == 1)
-    #expect(!plan.text(.plain).contains("drainOn"))
+    #expect(!plan.text(.plain).description.contains("drainOn"))
   }
 
   @Test func `A single upstream speaker restores the upstream election order and is reported`() {
@@ -182,6 +182,7 @@ import Testing
       owner?.message.split(separator: ";").last.map(String.init)?.mentions("worker-3", "upstream")
         == true)
     let ours = ShopCluster { $0.l2Advertisements = [Self.balancedAdvertisement()] }.explain().text()
+      .description
     #expect(!ours.contains("upstream"), "\(ours)")
   }
 
@@ -189,7 +190,8 @@ import Testing
     let shop = ShopCluster()
     let plan = RebalancePlan(services: [shop.service], endpoints: [:], in: shop.snapshot)
     #expect(
-      plan.moves.isEmpty && plan.text(.plain).mentions("spec.extensions.placement", "Balanced"))
+      plan.moves.isEmpty
+        && plan.text(.plain).description.mentions("spec.extensions.placement", "Balanced"))
   }
 
   @Test func `The even share is reported before any address moves`() throws {
@@ -206,7 +208,7 @@ import Testing
     let plan = RebalancePlan(services: [shop.service, second], endpoints: [:], in: cluster)
     #expect(plan.moves.count == 1)
     #expect(plan.moves.first?.from == "worker-2")
-    try expectGolden(plan.text(.plain), "rebalance.txt")
+    try expectGolden(plan.text(.plain).description, "rebalance.txt")
 
     let survey = ServiceInventory([shop.service, second], in: cluster)
     let report = StatusReport(cluster, inventory: survey, plan: plan)
@@ -217,6 +219,7 @@ import Testing
     #expect(report.problems.map(\.reason) == [.unevenShare])
     #expect(report.problems.first?.message.mentions(next, "worker-2", "2 of 2") == true)
     #expect(report.problems.first?.advice.fixes == ["kubectl metallb rebalance --yes"])
-    try expectGolden(report.allProblemsText(commands: CommandBuilder()), "status-uneven.txt")
+    try expectGolden(
+      report.allProblemsText(commands: CommandBuilder()).description, "status-uneven.txt")
   }
 }

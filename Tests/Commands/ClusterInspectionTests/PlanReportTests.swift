@@ -107,8 +107,8 @@ struct PlanReportTests {
     try await withCluster { cluster in
       let moved = try await report([try poolChange(addresses: "10.1.0.0/24")], cluster)
       #expect(moved.isDisruptive)
-      #expect(moved.text(.plain).contains("web"))
-      #expect(moved.text(.plain).contains("10.0.0.7"))
+      #expect(moved.text(.plain).description.contains("web"))
+      #expect(moved.text(.plain).description.contains("10.0.0.7"))
       let change = moved.json["changes"]?[0]
       #expect(change?["change"] == "Changes")
       #expect(change?["after"] == ["10.1.0.0"])
@@ -116,7 +116,7 @@ struct PlanReportTests {
       let grown = try await report([try poolChange(addresses: "10.0.0.0/23")], cluster)
       #expect(!grown.isDisruptive)
       #expect(grown.plan.changes.isEmpty && grown.warnings.isEmpty)
-      try expectGolden(grown.text(.plain), "plan-no-change.txt")
+      try expectGolden(grown.text(.plain).description, "plan-no-change.txt")
 
       let error = await #expect(throws: ConfigurationChangeError.self) {
         try await report([try metalLBChange(spec: "", name: "other")], cluster)
@@ -135,14 +135,14 @@ struct PlanReportTests {
       let other = try await report(
         [try metalLBChange(spec: "loadBalancerClass: example.org/other")], cluster)
       #expect(other.json["changes"]?[0]?["change"] == "NotAnnounced")
-      #expect(other.text(.plain, isWide: true).contains("NEW POOL"))
-      #expect(other.text(.plain, isWide: true).contains("gold"))
-      #expect(!other.text(.plain).contains("gold"))
+      #expect(other.text(.plain, isWide: true).description.contains("NEW POOL"))
+      #expect(other.text(.plain, isWide: true).description.contains("gold"))
+      #expect(!other.text(.plain).description.contains("gold"))
       let same = "loadBalancerClass: test.metallb.io/\(cluster.namespace)"
       let nonDisruptive = try await report(
         [try metalLBChange(spec: "\(same), logLevel: debug")], cluster)
       #expect(!nonDisruptive.isDisruptive)
-      #expect(nonDisruptive.text(.plain) == grown.text(.plain))
+      #expect(nonDisruptive.text(.plain).description == grown.text(.plain).description)
 
       let bad = try await report([try poolChange(addresses: "nonsense")], cluster)
       #expect(bad.problems.count == 1)
@@ -155,7 +155,7 @@ struct PlanReportTests {
     let shop = ShopCluster()
     let state = ClusterState(sources: shop.snapshot.sources, services: [shop.service])
     func text(_ change: ConfigurationChange) throws -> String {
-      try PlanReport([change], to: state, namespace: ShopCluster.namespace).text(.plain)
+      try PlanReport([change], to: state, namespace: ShopCluster.namespace).text(.plain).description
     }
     try expectGolden(text(poolChange(addresses: "198.51.100.0/28")), "plan.txt")
     try expectGolden(text(.delete(kind: "ipaddresspool", name: "gold")), "plan-delete.txt")
@@ -243,6 +243,6 @@ struct PlanReportTests {
   @Test func `Columns are aligned and rows have no trailing spaces`() {
     var table = TextTable(header: ["A", "LONG", "C"])
     table.add(["value", "x", ""])
-    #expect(table.text(.plain) == "A      LONG  C\nvalue  x\n")
+    #expect(table.text(.plain).description == "A      LONG  C\nvalue  x\n")
   }
 }

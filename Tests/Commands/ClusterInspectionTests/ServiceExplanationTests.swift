@@ -43,7 +43,7 @@ import Testing
     let explanation = ShopCluster().explain(probeReport)
     #expect(explanation.result == .works)
     #expect(explanation.checks.allSatisfy { $0.state == .ok })
-    try expectGolden(explanation.text(), "explain-layer2.txt")
+    try expectGolden(explanation.text().description, "explain-layer2.txt")
   }
 
   @Test func `A Service that is advertised over BGP has a check for each peer`() throws {
@@ -54,7 +54,7 @@ import Testing
       }
     }.explain()
     #expect(explanation.checks.filter { $0.peer != nil }.map(\.state) == [.ok])
-    try expectGolden(explanation.text(), "explain-bgp.txt")
+    try expectGolden(explanation.text().description, "explain-bgp.txt")
   }
 
   @Test(
@@ -123,7 +123,7 @@ import Testing
     let explanation = cluster.explain()
     #expect(explanation.result == (isUpdate ? .unclear : .broken))
     #expect(explanation.cause?.step == .speaker)
-    #expect(explanation.text().contains("OOMKilled") == !isUpdate)
+    #expect(explanation.text().description.contains("OOMKilled") == !isUpdate)
     #expect(explanation.checks.flatMap(\.advice).fixes.isEmpty)
   }
 
@@ -199,7 +199,7 @@ import Testing
     let explanation = cluster.explain(
       ProbeReport(queryFailure: nil, responses: ["worker-3": noReply], connectionAttempts: []))
     let check = explanation.checks.first { $0.label == "connection" }
-    #expect(check?.state == state, "\(explanation.text())")
+    #expect(check?.state == state, "\(explanation.text().description)")
   }
 
   @Test(arguments: ExplainCase.all)
@@ -223,7 +223,7 @@ import Testing
 
   @Test func `The output for each failure matches the golden file`() throws {
     let sections = ExplainCase.all.map {
-      "# \($0.testDescription)\n\($0.cluster.explain($0.probeReport).text())"
+      "# \($0.testDescription)\n\($0.cluster.explain($0.probeReport).text().description)"
     }
     try expectGolden(sections.joined(separator: "\n"), "explain-failures.txt")
   }
@@ -254,7 +254,8 @@ import Testing
       ProbeReport(queryFailure: nil, responses: ["worker-3": probeResponse]))
     let check = explanation.checks.first { $0.label == "ARP/NDP" }
     #expect(
-      explanation.result == (conflictingMAC == nil ? .works : .broken), "\(explanation.text())")
+      explanation.result == (conflictingMAC == nil ? .works : .broken),
+      "\(explanation.text().description)")
     #expect(check?.reason == (conflictingMAC == nil ? nil : .otherHost))
     #expect(check?.message.contains("02:00:5e:10:00:01") == true)
   }
@@ -349,10 +350,10 @@ import Testing
       if missing == Node.resource { cluster.nodes = nil }
       if missing == Pod.resource { cluster.pods = nil }
       let explanation = ServiceExplanation(shop.serviceObjects, in: cluster)
-      #expect(explanation.result == .unclear, "\(explanation.text())")
-      #expect(explanation.text().contains(ReadFailureReason.forbidden.text))
+      #expect(explanation.result == .unclear, "\(explanation.text().description)")
+      #expect(explanation.text().description.contains(ReadFailureReason.forbidden.text))
       cluster.failedKinds = [missing: "overloaded"]
-      let text = ServiceExplanation(shop.serviceObjects, in: cluster).text()
+      let text = ServiceExplanation(shop.serviceObjects, in: cluster).text().description
       #expect(text.contains("overloaded"), "\(text)")
       #expect(!text.contains(ReadFailureReason.forbidden.text), "\(text)")
     }
@@ -375,9 +376,9 @@ import Testing
       )
     }
     let silent = explain(.timedOut)
-    #expect(silent.result == .unclear, "\(silent.text())")
+    #expect(silent.result == .unclear, "\(silent.text().description)")
     let local = silent.checks.first { $0.step == .localConnection }
-    #expect(local?.isInconclusive == true, "\(silent.text())")
+    #expect(local?.isInconclusive == true, "\(silent.text().description)")
     #expect(explain(.unreachable("no route")).result == .unclear)
     #expect(explain(.open(after: .zero)).result == .works)
     #expect(cluster.explain(ProbeReport(queryFailure: .noSpeaker)).result == .unclear)
@@ -424,7 +425,7 @@ import Testing
         #expect(!unquoted.contains { "()<>;&\"#*?".contains($0) }, "\(line)")
         #expect(line.count { $0 == "'" }.isMultiple(of: 2), "\(line)")
       }
-      for line in explanation.text(terminal).split(separator: "\n") {
+      for line in explanation.text(terminal).description.split(separator: "\n") {
         #expect(commands.contains { line.hasSuffix($0) } || line.count <= 80, "\(line)")
       }
     }
@@ -440,7 +441,7 @@ import Testing
     }
     let explanation = cluster.explain()
     #expect(explanation.checks.first { $0.peer != nil }?.reason == .sessionUnknown)
-    #expect(explanation.result == .looksHealthy, "\(explanation.text())")
+    #expect(explanation.result == .looksHealthy, "\(explanation.text().description)")
     #expect(cluster.explain(ProbeReport(queryFailure: .upstream)).result == .unclear)
     let address = try #require(IPAddress("192.0.2.8"))
     let open = ProbeReport.ConnectionAttempt(

@@ -49,7 +49,7 @@ import Testing
         "worker-1": response(.established), "worker-2": response(.active, error: rejection),
       ])
     #expect(report.result == .broken)
-    try expectGolden(report.text(), "peers-down.txt")
+    try expectGolden(report.text().description, "peers-down.txt")
   }
 
   @Test func `Established sessions are healthy`() throws {
@@ -57,7 +57,7 @@ import Testing
       clusterWithPeer(),
       responses: ["worker-1": response(.established), "worker-2": response(.established)])
     #expect(report.result == .works)
-    try expectGolden(report.text(), "peers.txt")
+    try expectGolden(report.text().description, "peers.txt")
   }
 
   @Test func `JSON output has the session details, and the wide table has more columns`() throws {
@@ -74,15 +74,15 @@ import Testing
         "sent": 0, "error": ["code": 2, "subcode": 3, "message": "Bad BGP Identifier"],
         "nextStep": .string(step),
       ])
-    try expectGolden(report.text(isWide: true), "peers-wide.txt")
+    try expectGolden(report.text(isWide: true).description, "peers-wide.txt")
   }
 
   @Test func `A truncated route list shows how many routes exist`() throws {
     var response = response(.established)
     response.peers?[0].routes = [.init(prefix: "192.0.2.3/32", nextHop: "10.0.0.11")]
     let report = SessionReport(clusterWithPeer(), responses: ["worker-1": response])
-    #expect(report.routesText().contains("1 of 8"))
-    try expectGolden(report.routesText(), "peers-routes.txt")
+    #expect(report.routesText().description.contains("1 of 8"))
+    try expectGolden(report.routesText().description, "peers-routes.txt")
   }
 
   struct ErrorCase: Sendable, CustomTestStringConvertible {
@@ -204,7 +204,7 @@ import Testing
       location: snapshot.location, components: snapshot.components, sources: snapshot.sources,
       nodes: snapshot.nodes, pods: snapshot.pods, now: snapshot.now)
     #expect(SessionReport(cluster).peersWithoutSessions == ["router-b"])
-    #expect(SessionReport(cluster).text().contains("BGPPeer router-b"))
+    #expect(SessionReport(cluster).text().description.contains("BGPPeer router-b"))
     let problems = StatusReport(cluster, inventory: nil).problems
     #expect(problems.map(\.reason) == [.likelyMistake])
     #expect(problems.first?.message.mentions("BGPPeer router-b", "spec.nodeSelectors") == true)
@@ -270,8 +270,8 @@ import Testing
       let report = SessionReport(snapshot)
       #expect(report.result == .unclear)
       #expect(report.emptyReason == .unreadable(kind))
-      #expect(report.text().contains(kind.plural))
-      #expect(report.routesText() == report.text())
+      #expect(report.text().description.contains(kind.plural))
+      #expect(report.routesText().description == report.text().description)
     }
   }
 
@@ -291,7 +291,7 @@ import Testing
     #expect(report.result == .looksHealthy)
     #expect(report.emptyReason == .notSelected)
     #expect(report.unselectedNodes.map(\.node) == ["worker-1"])
-    #expect(report.text(isWide: true).mentions("worker-1", "BGPPeer router-a"))
+    #expect(report.text(isWide: true).description.mentions("worker-1", "BGPPeer router-a"))
   }
 
   @Test func `The result is healthy without peers, and unclear without session states`() {

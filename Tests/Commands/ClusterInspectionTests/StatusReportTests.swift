@@ -22,7 +22,7 @@ import Testing
   @Test func `A healthy installation is summarized in a few tables`() throws {
     let report = report(ShopCluster())
     #expect(report.result == .works)
-    try expectGolden(report.text(commands: CommandBuilder()), "status.txt")
+    try expectGolden(report.text(commands: CommandBuilder()).description, "status.txt")
   }
 
   @Test(arguments: [false, true])
@@ -42,17 +42,20 @@ import Testing
   @Test(arguments: StatusView.allCases)
   func `Each view matches its golden file`(view: StatusView) throws {
     let text = try report(ShopCluster()).page(
-      view, name: nil, namespace: nil, isWide: false, commands: CommandBuilder())
+      view, name: nil, namespace: nil, isWide: false, commands: CommandBuilder()
+    ).description
     try expectGolden(text, "status-\(view.rawValue).txt")
   }
 
   @Test func `The explanations of a pool and a node match their golden files`() throws {
     let report = report(ShopCluster())
     try expectGolden(
-      report.explanation(ofPool: "gold", style: .plain, commands: CommandBuilder()).text,
+      report.explanation(ofPool: "gold", style: .plain, commands: CommandBuilder()).text
+        .description,
       "explain-pool.txt")
     try expectGolden(
-      report.explanation(ofNode: "worker-2", style: .plain, commands: CommandBuilder()).text,
+      report.explanation(ofNode: "worker-2", style: .plain, commands: CommandBuilder()).text
+        .description,
       "explain-node.txt")
   }
 
@@ -65,7 +68,8 @@ import Testing
     let explanation = try report.explanation(
       ofNode: "worker-1", style: .plain, commands: CommandBuilder())
     #expect(explanation.result == .broken)
-    #expect(explanation.text.contains(NodeRejection.networkUnavailable.descriptor.message))
+    #expect(
+      explanation.text.description.contains(NodeRejection.networkUnavailable.descriptor.message))
   }
 
   @Test func `JSON output contains the table rows under stable keys`() throws {
@@ -93,7 +97,8 @@ import Testing
         ]
       ])
     try expectGolden(
-      report.text(.services, name: nil, namespace: nil, isWide: true), "status-services-wide.txt")
+      report.text(.services, name: nil, namespace: nil, isWide: true).description,
+      "status-services-wide.txt")
   }
 
   /// Returns the report for the default cluster with the given workloads.
@@ -168,7 +173,8 @@ import Testing
     #expect(absent.result == .broken)
     #expect(absent.problems.map(\.reason) == [.notInstalled])
     #expect(
-      absent.text(commands: CommandBuilder()).hasPrefix("\(absent.problems.first?.message ?? "")\n")
+      absent.text(commands: CommandBuilder()).description.hasPrefix(
+        "\(absent.problems.first?.message ?? "")\n")
     )
     let elsewhere = report {
       empty(&$0)
@@ -203,7 +209,8 @@ import Testing
     #expect(report.result == .unclear)
     #expect(report.problems.isEmpty)
     let complete = self.report(ShopCluster()).allProblemsText(commands: CommandBuilder())
-    #expect(report.allProblemsText(commands: CommandBuilder()) != complete)
+      .description
+    #expect(report.allProblemsText(commands: CommandBuilder()).description != complete)
   }
 
   @Test func `No conclusions are drawn from unreadable advertisements and namespaces`() {
@@ -219,7 +226,8 @@ import Testing
     var cluster = shop.snapshot
     cluster.unreadableKinds = [L2Advertisement.resource, Namespace.resource]
     let explanation = ServiceExplanation(shop.serviceObjects, in: cluster, probeReport: .none)
-    #expect(explanation.checks.allSatisfy { $0.state != .failed }, "\(explanation.text())")
+    #expect(
+      explanation.checks.allSatisfy { $0.state != .failed }, "\(explanation.text().description)")
     let waiting = ServiceObjects(service: ShopCluster.service("second", []))
     let address = ServiceExplanation(waiting, in: cluster, probeReport: .none).checks
       .first { $0.label == "address" }
@@ -246,15 +254,15 @@ import Testing
     var table = TextTable(header: ["NODE", "LAST ERROR"])
     let words = String(repeating: "word ", count: 30)
     table.add(["worker-1", words + "end"], below: "  fix: x")
-    #expect(table.text(.plain).split(separator: "\n").map(\.count).max() ?? 0 > 80)
-    let lines = table.text(terminal).split(separator: "\n")
+    #expect(table.text(.plain).description.split(separator: "\n").map(\.count).max() ?? 0 > 80)
+    let lines = table.text(terminal).description.split(separator: "\n")
     #expect(lines.allSatisfy { $0.count <= 80 })
     #expect(lines[2].hasPrefix("          word word"))
     #expect(lines.last == "  fix: x")
     // If the last column does not fit, it is shown below the row.
     var wide = TextTable(header: [String(repeating: "N", count: 60), "LAST ERROR"])
     wide.add(["worker-1", words + "end"])
-    let below = wide.text(terminal).split(separator: "\n")
+    let below = wide.text(terminal).description.split(separator: "\n")
     #expect(below[1] == "worker-1")
     #expect(below[2].hasPrefix("  word word") && below.allSatisfy { $0.count <= 80 })
   }
@@ -291,7 +299,8 @@ import Testing
     let survey = ServiceInventory([ShopCluster().service], in: cluster)
     let report = StatusReport(cluster, inventory: survey, responses: responses)
     let text = try report.page(
-      .nodes, name: nil, namespace: nil, isWide: false, commands: CommandBuilder())
+      .nodes, name: nil, namespace: nil, isWide: false, commands: CommandBuilder()
+    ).description
     #expect(report.result == .broken)
     #expect(report.problems.map(\.reason) == [.speakersPartitioned])
     #expect(report.problems.first?.subject == .node("worker-3"))
@@ -346,18 +355,18 @@ import Testing
     readIssues.forbiddenQueryNamespace = "metallb-system"
     readIssues.forbiddenResources = ["nodes", "ipaddresspools in metallb-system"]
     readIssues.failedRequests = ["bgppeers in metallb-system: internal error"]
-    try expectGolden(readIssues.text(commands: CommandBuilder()), "unreadable.txt")
+    try expectGolden(readIssues.text(commands: CommandBuilder()).description, "unreadable.txt")
   }
 
   @Test func `Suggested commands target the same installation`() {
     let commands = CommandBuilder(
       clusterOptions: ["--kubeconfig", "lab.yaml"], metalLBNamespace: "lab")
     #expect(
-      commands.metallb("peers")
+      commands.metallb("peers").description
         == "kubectl metallb peers --metallb-namespace lab --kubeconfig lab.yaml")
-    #expect(commands.kubectl("get pods") == "kubectl --kubeconfig lab.yaml get pods")
+    #expect(commands.kubectl("get pods").description == "kubectl --kubeconfig lab.yaml get pods")
     #expect(
-      CommandBuilder(clusterOptions: ["--context", "my lab"]).kubectl("get pods")
+      CommandBuilder(clusterOptions: ["--context", "my lab"]).kubectl("get pods").description
         == "kubectl --context 'my lab' get pods"
     )
   }
@@ -370,7 +379,7 @@ import Testing
     argument: String, binary: String
   ) {
     let commands = CommandBuilder(invokedAs: argument)
-    #expect(commands.metallb("peers") == "\(binary) peers")
+    #expect(commands.metallb("peers").description == "\(binary) peers")
   }
 
   @Test func `A nonexistent name is an error instead of an empty table`() {
@@ -383,7 +392,8 @@ import Testing
     for (view, available) in errors {
       #expect {
         try report.page(
-          view, name: "nope", namespace: "shop", isWide: false, commands: CommandBuilder())
+          view, name: "nope", namespace: "shop", isWide: false, commands: CommandBuilder()
+        ).description
       } throws: {
         "\($0)".mentions("nope", available)
       }
@@ -419,7 +429,7 @@ import Testing
     #expect(report.result == result)
     let row = try #require(survey.rows.first)
     #expect(row.owners == (result != .broken ? ["worker-1", "worker-2", "worker-3"] : []))
-    let text = report.text(commands: CommandBuilder())
+    let text = report.text(commands: CommandBuilder()).description
     let cell = state.map { $0 == .active ? "0/1" : "1/1" } ?? "unknown"
     #expect(text.contains("worker-1  ready    0          \(cell)\n"), "\(text)")
   }
@@ -433,8 +443,8 @@ import Testing
       ])
     #expect(report.result == .broken)
     #expect(report.problems.map(\.reason) == [.poolsFull])
-    try expectGolden(report.text(commands: CommandBuilder()), "status-pool-full.txt")
-    let pools = report.text(.pools, name: "gold", namespace: nil, isWide: false)
+    try expectGolden(report.text(commands: CommandBuilder()).description, "status-pool-full.txt")
+    let pools = report.text(.pools, name: "gold", namespace: nil, isWide: false).description
     try expectGolden(pools, "status-pools-full.txt")
   }
 
@@ -443,7 +453,7 @@ import Testing
     let explanation = try report.explanation(
       ofPool: "gold", style: .plain, commands: CommandBuilder())
     #expect(explanation.result != .broken)
-    #expect(explanation.text.contains("\(Int64.max)"), "\(explanation.text)")
+    #expect(explanation.text.description.contains("\(Int64.max)"), "\(explanation.text)")
   }
 
   @Test func `A speaker that is not running is reported with the reason`() {
@@ -550,7 +560,7 @@ import Testing
       $0.l2Advertisements = []
     }
     let services = (0..<100).map { ShopCluster.service("web-\($0)", ["198.51.100.\($0 % 50)"]) }
-    let text = report(cluster, services).text(commands: CommandBuilder())
+    let text = report(cluster, services).text(commands: CommandBuilder()).description
     #expect(text.count { $0 == "\n" } < 60, "\(text)")
     #expect(text.contains("\n… and 90 more: kubectl metallb status nodes\n"), "\(text)")
     #expect(text.hasSuffix(" more: kubectl metallb status --problems\n"), "\(text)")

@@ -17,7 +17,7 @@ import Testing
   @Test func `A column without room does not break the header or healthy rows`() {
     let table = sessions(node: "control-plane-1", address: "198.51.100.254")
     #expect(
-      table.text(TerminalStyle(isTerminal: true, hasColor: false)) == """
+      table.text(TerminalStyle(isTerminal: true, hasColor: false)).description == """
         NODE             PEER      ADDRESS         ASN    STATE        AGE  SENT  BFD
         control-plane-1  router-a  198.51.100.254  64512  Established  4m   8     -
         control-plane-1  router-b  198.51.100.254  64513  Active       9s   0     Down
@@ -31,6 +31,7 @@ import Testing
     let table = sessions(node: "worker-1.rack-7.example.com", address: "2001:db8:1234:5678::1")
     for width in 30...130 {
       let text = table.text(TerminalStyle(isTerminal: true, hasColor: false, width: width))
+        .description
       #expect(text.split(separator: "\n").allSatisfy { $0.count <= width }, "\(text)")
       #expect(
         text.mentions(
@@ -44,7 +45,7 @@ import Testing
     count: Int, length: Int, shown: Int
   ) {
     let style = TerminalStyle(isTerminal: true, hasColor: true)
-    let line = style.error(String(repeating: "#", count: length)) + "\n"
+    let line = style.error("\(String(repeating: "#", count: length))").description + "\n"
     let screen = style.screen(String(repeating: line, count: count))
     #expect(screen.count { $0 == "#" } == shown * length)
     #expect(screen.contains("--watch") == (shown < count))

@@ -49,9 +49,9 @@ struct TimelineTests {
 
   @Test func `Colors appear only when they are enabled`() {
     let plain = TerminalStyle(isTerminal: true, hasColor: false)
-    #expect(plain.bold("x") == "x")
+    #expect(plain.bold("x").description == "x")
     let colored = TerminalStyle(isTerminal: true, hasColor: true)
-    #expect(colored.bold("x") == "\u{1B}[1mx\u{1B}[0m")
+    #expect(colored.bold("x").description == "\u{1B}[1mx\u{1B}[0m")
   }
 
   @Test func `The summary shows which values were not measured`() throws {

@@ -17,13 +17,13 @@ extension Inspector {
     let namespace = cluster.location.namespace
 
     let status = try await self.status(queriesSpeakers: true)
-    bundle.add(status.text(.plain, commands: commands), path: "status.txt")
-    bundle.add(status.allProblemsText(.plain, commands: commands), path: "problems.txt")
+    bundle.add(status.text(.plain, commands: commands).description, path: "status.txt")
+    bundle.add(status.allProblemsText(.plain, commands: commands).description, path: "problems.txt")
     bundle.add(json: status.json(.nodes), path: "speakers.json")
     bundle.add(json: status.json(.services), path: "services.json")
     let (sessions, _) = try await self.sessions()
-    bundle.add(sessions.text(.plain, isWide: true), path: "peers.txt")
-    bundle.add(sessions.routesText(.plain, namespace: nil), path: "routes.txt")
+    bundle.add(sessions.text(.plain, isWide: true).description, path: "peers.txt")
+    bundle.add(sessions.routesText(.plain, namespace: nil).description, path: "routes.txt")
     if let version = try? await client.getJSON("/version") {
       bundle.add(json: version, path: "kubernetes-version.json")
     }

@@ -91,7 +91,7 @@ extension Pod {
     notReadyReason == "not ready" ? "" : ": \(notReadyReason)"
   }
 
-  /// The last line of an unready container's termination message, with control characters removed.
+  /// The last line of an unready container's termination message.
   var terminationMessage: String? {
     for status in status?.containerStatuses ?? [] where !status.ready {
       // Another application's output can contain its secrets, and people share reports.
@@ -99,8 +99,7 @@ extension Pod {
       guard
         let line = status.lastExit?["message"]?.stringValue?.split(whereSeparator: \.isNewline).last
       else { continue }
-      let printable = line.unicodeScalars.filter { $0.properties.generalCategory != .control }
-      return String(String(String.UnicodeScalarView(printable)).prefix(300))
+      return String(line.prefix(300))
     }
     return nil
   }

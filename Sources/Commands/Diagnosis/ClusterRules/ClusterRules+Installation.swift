@@ -228,7 +228,7 @@ extension ClusterRules {
   /// Returns advice to remove the exclusion label from the nodes, or to make the speakers ignore it.
   func exclusionLabelAdvice(for nodes: [String], fixesProblem: Bool) -> [Advice] {
     let unlabel = commands.kubectl(
-      "label nodes \(nodes.joined(separator: " ")) \(NodeState.exclusionLabel)-")
+      "label nodes \(nodes) \(NodeState.exclusionLabel)-")
     var advice: [Advice] =
       if fixesProblem {
         [
@@ -266,7 +266,7 @@ extension ClusterRules {
 
   /// Returns a command that edits the speakers' settings. If a MetalLB resource exists, the command edits that
   /// resource, because the operator reverts changes to the DaemonSet.
-  private func editSpeakersCommand(daemonSet: String) -> String {
+  private func editSpeakersCommand(daemonSet: String) -> ShellCommand {
     guard cluster.metalLB != nil else {
       return commands.kubectl("edit daemonset \(daemonSet)", in: namespace)
     }

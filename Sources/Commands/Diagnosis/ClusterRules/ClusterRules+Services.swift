@@ -20,7 +20,7 @@ extension ClusterRules {
     }
   }
 
-  private func editPoolCommand(for name: String) -> String {
+  private func editPoolCommand(for name: String) -> ShellCommand {
     guard let pool = cluster.configuration.pool(named: name) else {
       return commands.metallb("status pools \(name)")
     }

@@ -229,7 +229,7 @@ package struct AddressChecker: Sendable {
       advice = [
         .fix(
           commands.kubectl(
-            "annotate --overwrite service \(service.metadata.name) \(ServiceAnnotation.addressPool.key)=\(manualAssignmentPool.quotedForShell)",
+            "annotate --overwrite service \(service.metadata.name) \(ServiceAnnotation.addressPool.key)=\(manualAssignmentPool)",
             in: service.metadata.namespace))
       ]
     } else if let edit {

@@ -37,7 +37,7 @@ extension ServiceChecker {
     }
     let selective = l2Advertisements.filter { !$0.serviceSelectors.isEmpty }
     if !selective.isEmpty, ServiceInfo(service.service).hasSharingAnnotation {
-      let names = selective.compactMap(\.source.reference.name).joined(separator: " ")
+      let names = selective.compactMap(\.source.reference.name)
       return Finding(
         at: .advertised, .failed, .sharedWithSelector,
         Layer2WithholdReason.sharedIPWithServiceSelector(leader: nil).descriptor.message,
@@ -104,7 +104,7 @@ extension ServiceChecker {
 
   /// Returns a command that adds the pool to an unrestricted advertisement. If there is none, the command creates
   /// an advertisement.
-  private func advertiseCommand(forPool pool: String) -> String {
+  private func advertiseCommand(forPool pool: String) -> ShellCommand {
     // Clients on the nodes' subnet resolve an on-link address with ARP or NDP, so a BGP route would not help them.
     let isRouted =
       !cluster.configuration.peers.isEmpty

@@ -116,7 +116,7 @@ extension ServiceChecker {
       return [clusterPolicyFix, schedule]
     case .repairSpeaker:
       let pod = nodes.lazy.compactMap { cluster.speaker(on: $0) }.first { !$0.isReady }
-      var object = "daemonset \(cluster.workloadName(of: .speaker))"
+      var object: ShellCommand = "daemonset \(cluster.workloadName(of: .speaker))"
       if let pod { object = "pod \(pod.metadata.name)" }
       let command = commands.kubectl("describe \(object)", in: cluster.location.namespace)
       return [.nextStep("find out why the speaker is not running", command: command)]

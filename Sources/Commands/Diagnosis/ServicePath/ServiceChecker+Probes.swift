@@ -310,7 +310,7 @@ extension ServiceChecker {
       .nextStep(
         "check that the NetworkPolicies for the Pods allow the traffic",
         command: commands.kubectl(
-          "describe networkpolicies \(policies.joined(separator: " "))", in: namespace))
+          "describe networkpolicies \(policies)", in: namespace))
     ]
   }
 }
