@@ -54,6 +54,7 @@ package struct GatherCommand: AsyncParsableCommand {
       for file in bundle.files { archive.add(file.text, path: "\(name)/\(file.path)") }
       let path = outputFile ?? "\(name).tar"
       try writeOutputFile(Data(archive.bytes), to: URL(filePath: path))
+      for omission in bundle.omissions { writeToStandardError("warning: \(omission)") }
       writeToStandardError(
         "Wrote \(bundle.files.count.counted("file")) to \(path). Review the contents before you share the archive."
       )

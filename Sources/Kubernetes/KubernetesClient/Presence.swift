@@ -1,7 +1,7 @@
 internal import ErrorText
 package import KubernetesAPI
 
-/// What is known about one object. Only ``absent`` justifies deleting or releasing what belongs to the object.
+/// The result of looking up an object. Only ``absent`` justifies deleting or releasing what belongs to the object.
 package enum Presence<Object: Sendable>: Sendable {
   case present(Object)
   /// A complete list, a 404 for the object, or a missing CRD proves that the object does not exist.

@@ -17,7 +17,7 @@ actor CoreReconciler: Reconciler {
   enum Key: Hashable, Sendable {
     case service(NamespacedName)
     case nodes, speakerPods, members, timer
-    /// What the speaker can read of the Services or their EndpointSlices has changed.
+    /// Services or their EndpointSlices have become readable or unreadable.
     case serviceReadability, endpointReadability
     /// Handle the inputs that were passed to ``SpeakerCore/submit(_:)``.
     case submittedInputs

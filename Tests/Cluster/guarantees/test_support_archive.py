@@ -101,9 +101,7 @@ def test_archive_contains_only_what_is_ours_and_harmless(control_plane, tmp_path
         files = {member.name.partition("/")[2]: archive.extractfile(member).read().decode() for member in archive}
     found = {name: re.findall(rf"s3cr3t-\w+|{re.escape(COMPRESSED)}|[\x1b\x9b\u202e]", text) for name, text in files.items()}
     for name, text in files.items():
-        # The tests of the commands cover the layout of their reports.
-        if name not in ("status.txt", "problems.txt"):
-            found[name] += re.findall(r"(?m)^ *forged", text)
+        found[name] += re.findall(r"(?m)^ *forged", text)
     assert not {name: sorted(set(markers)) for name, markers in found.items() if markers}
     for name, text in [
         ("objects/services.yaml", "port: 8765"),

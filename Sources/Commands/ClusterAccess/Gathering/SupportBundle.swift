@@ -11,7 +11,7 @@ package struct SupportBundle: Sendable {
 
   package private(set) var files: [File] = []
   /// The files that were truncated or omitted, with the reason.
-  private(set) var omissions: [String] = []
+  package private(set) var omissions: [String] = []
   /// The number of bytes that can still be added.
   private(set) var remainingBytes: Int
 
@@ -56,8 +56,8 @@ package struct SupportBundle: Sendable {
 
   /// Adds a file that lists the omitted content. This file does not count toward the size limit.
   mutating func addOmissionsFile(including others: [String]) {
-    let lines = others + omissions
-    guard !lines.isEmpty else { return }
-    files.append(File(path: "missing.txt", text: lines.map { "\(BundleText.line($0))\n" }.joined()))
+    omissions = (others + omissions).map(BundleText.line)
+    guard !omissions.isEmpty else { return }
+    files.append(File(path: "missing.txt", text: omissions.map { "\($0)\n" }.joined()))
   }
 }
