@@ -54,52 +54,6 @@ extension ClusterSnapshot {
   }
 }
 
-extension MetalLBLocation {
-  /// The label selectors for the speaker DaemonSet: the first for the manifests and the operator, and the second for
-  /// the Helm chart.
-  static let speakerSelectors = [
-    "app=metallb,component=speaker",
-    "app.kubernetes.io/name=metallb,app.kubernetes.io/component=speaker",
-  ]
-
-  /// - Parameter name: The namespace that the user specified, or empty or nil if none was specified.
-  package init(named name: String?, reader: ClusterReader) async throws {
-    // Also list the pools. If no speakers are deployed, the namespace of the pools identifies the installation.
-    async let pools = reader.list(IPAddressPool.self, reportsFailure: false)
-    let (namespaces, speakerFailure) = try await Self.namespacesWithSpeakers(reader)
-    let standard = namespaces.contains(Self.defaultNamespace) ? Self.defaultNamespace : nil
-    let named = name.flatMap { $0.isEmpty ? nil : $0 }
-    var found = named ?? standard ?? namespaces.min()
-    if found == nil { found = try await pools.items.compactMap(\.metadata.namespace).min() }
-    self.init(namespace: found ?? Self.defaultNamespace)
-    otherNamespaces = namespaces.subtracting([namespace]).sorted()
-    guard found == nil else { return }
-    let poolFailure = try await pools.failure?.message(IPAddressPool.resource.plural)
-    searchFailure = (speakerFailure?.message(DaemonSet.resource.plural) ?? poolFailure).map {
-      InspectionError("cannot detect the MetalLB namespace: \($0); specify --metallb-namespace")
-    }
-  }
-
-  /// Returns the namespaces that contain speakers, and the reason why there may be others.
-  private static func namespacesWithSpeakers(_ reader: ClusterReader) async throws -> (
-    Set<String>, ReadFailureReason?
-  ) {
-    var found: Set<String> = []
-    var failure: ReadFailureReason?
-    for selector in speakerSelectors {
-      let options = ListOptions(labelSelector: selector)
-      var speakers = try await reader.list(DaemonSet.self, options: options, reportsFailure: false)
-      failure = failure ?? speakers.failure
-      if speakers.isUnreadable, !speakers.isPartial {
-        speakers = try await reader.list(
-          DaemonSet.self, in: defaultNamespace, options: options, reportsFailure: false)
-      }
-      found.formUnion(speakers.items.compactMap(\.metadata.namespace))
-    }
-    return (found, failure)
-  }
-}
-
 extension ClusterReader {
   /// Lists the BGP session states. All namespaces are tried first, because frr-k8s may run in a separate namespace.
   package func sessions(in namespace: String) async throws -> ReadResult<[BGPSessionState]> {

@@ -49,13 +49,8 @@ package struct Inspector: Sendable {
   /// - Throws: An error if the API server is unreachable, does not respond, or rejects the user's credentials.
   package func readSnapshot(using reader: ClusterReader) async throws -> ClusterSnapshot {
     let location = try await MetalLBLocation(named: metalLBNamespace, reader: reader)
-    try reader.throwIfServerUnresponsive()
     reader.updateReadIssues { $0.otherInstallations = location.otherNamespaces }
     var cluster = try await ClusterSnapshot(reader, location: location, now: time.wallClock)
-    // The wrong namespace would look like a cluster without MetalLB.
-    if let failure = location.searchFailure, cluster.components?.all.isEmpty == true {
-      throw failure
-    }
     // Only the speakers can determine whether a node that is not ready still announces.
     if sendsProbes, cluster.nodeHealth.hasUnconfirmedNodes {
       let results = try await nodeCache.results(now: time.now) { try await queryNodes(in: cluster) }

@@ -114,7 +114,7 @@ struct InstallPlan {
   func checks() throws -> [Finding] {
     if let failure = target.ownershipFailure() ?? versionFailure { return [failure] }
     let findings = [
-      architectureCheck, exclusionCheck, fileCheck, namespaceFailure,
+      architectureCheck, exclusionCheck, fileCheck, namespaceFailure, target.lookalikeWarning,
       target.sharedAccountFailure(try installation().objects()),
     ]
     let serviceChecks = serviceChecks

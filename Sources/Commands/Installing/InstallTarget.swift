@@ -8,10 +8,9 @@ import OperatorRendering
 /// The state of a cluster before `install` or `uninstall` changes it.
 struct InstallTarget: Sendable {
   var platform: Platform
-  /// The namespace to install in or to uninstall from.
-  var namespace: String
-  /// The Deployments and DaemonSets of all namespaces, and the StatefulSets and CronJobs of ``namespace``.
-  var workloads: [LiveObject]
+  var location: MetalLBLocation
+  /// The Deployments and DaemonSets that were read, and the StatefulSets and CronJobs of ``namespace``.
+  var workloads: [LiveObject] = []
   var platformInfo = PlatformInfo()
   var nodes: [Node] = []
   /// The Namespace, or nil if it does not exist.
@@ -26,15 +25,51 @@ struct InstallTarget: Sendable {
   /// The names of the installed CRDs that lack fields of this version.
   var outdatedCRDs: [String] = []
 
+  /// The namespace to install in or to uninstall from.
+  var namespace: String { location.namespace }
+
+  /// The namespaces whose workloads can belong to an installation. Any other namespace may belong to a tenant.
+  var trustedNamespaces: Set<String> { location.registeredNamespaces.union([namespace]) }
+
   var operatorDeployment: LiveObject? {
-    workloads.first {
+    components.first {
       MetalLBComponent($0.metadata) == .operator && $0.metadata.namespace == namespace
     }
+  }
+
+  /// The operators, controllers and speakers of all installations.
+  private var components: [LiveObject] { workloads.filter(isComponent) }
+
+  /// A warning about workloads that have MetalLB's labels without belonging to an installation, or nil if there are none.
+  var lookalikeWarning: Finding? {
+    let lookalikes = workloads.filter { $0.claimsToBeMetalLB && !isComponent($0) }
+    guard let name = lookalikes.map(\.metadata.namespacedName).min() else { return nil }
+    return Finding(
+      .warning,
+      "\(name) looks like a part of MetalLB, but is ignored because no ClusterRoleBinding gives it MetalLB's permissions"
+    )
+  }
+
+  /// Records a Deployment or a DaemonSet.
+  mutating func add(_ workload: LiveObject, _ kind: ResourceKind) {
+    workloads.append(workload)
+    platformInfo.add(
+      workload: workload.value, kind, ownNamespace: namespace,
+      registeredNamespaces: location.registeredNamespaces)
+  }
+
+  private func isComponent(_ workload: LiveObject) -> Bool {
+    guard let namespace = workload.metadata.namespace, trustedNamespaces.contains(namespace)
+    else { return false }
+    let name = workload.podSpec?["serviceAccountName"]?.stringValue ?? "default"
+    let isBound = location.boundAccounts.contains(NamespacedName(namespace: namespace, name: name))
+    return workload.claimsToBeMetalLB || isBound && workload.hasComponentLabel
   }
 
   /// Whether the installation may be serving traffic, even if it is degraded or its workloads were orphaned.
   var isRunning: Bool {
     let hasReadyPods = workloads.filter(\.isInInventory).contains { workload in
+      guard workload.metadata.namespace == namespace else { return false }
       let status = workload.value["status"]
       let readyCount = (status?["numberReady"] ?? status?["readyReplicas"])?.integerValue ?? 0
       return readyCount > 0
@@ -83,7 +118,7 @@ struct InstallTarget: Sendable {
 
   /// Returns a failed check if the cluster has an installation that these commands must not change.
   func ownershipFailure() -> Finding? {
-    let components = workloads.filter(\.isMetalLBComponent)
+    let components = components
     // Check the operators first, because they identify the installer.
     let operators = components.filter({ MetalLBComponent($0.metadata) == .operator })
     return (operators + components).compactMap { otherOwner(of: $0)?.failure(for: $0) }.first
@@ -138,10 +173,14 @@ extension LiveObject {
   /// Whether this project's operator created the object.
   fileprivate var isInInventory: Bool { metadata.labels[Inventory.label] != nil }
 
-  /// Whether the workload is the operator, the controller or the speaker of any MetalLB distribution.
-  fileprivate var isMetalLBComponent: Bool {
-    metadata.mentionsMetalLB
-      && [.operator, .controller, .speaker].contains(MetalLBComponent(metadata))
+  /// Whether the workload is labeled as an operator, a controller or a speaker.
+  fileprivate var hasComponentLabel: Bool {
+    [.operator, .controller, .speaker].contains(MetalLBComponent(metadata))
+  }
+
+  /// Whether the workload has the labels or the name of a component of any MetalLB distribution.
+  fileprivate var claimsToBeMetalLB: Bool {
+    hasComponentLabel && (metadata.hasMetalLBLabel || metadata.name == OperatorDeployment.name)
   }
 }
 

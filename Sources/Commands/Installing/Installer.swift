@@ -92,31 +92,46 @@ package struct Installer: Sendable {
   /// Reads what both `install` and `uninstall` need.
   func readTarget() async throws -> InstallTarget {
     let groups = try await client.apiGroups()
-    let deployments = try await objects(Deployment.resource)
-    let daemonSets = try await objects(DaemonSet.resource)
-    let namespace = try await resolveNamespace(deployments: deployments)
+    let reader = ClusterReader(client: client)
+    let location = try await MetalLBLocation(named: specifiedNamespace, reader: reader)
+    // These commands must also know about the installations in other namespaces.
+    if let failure = location.searchFailure { throw InspectionError(failure) }
 
-    var target = InstallTarget(
-      platform: Platform(apiGroups: groups),
-      namespace: namespace, workloads: deployments + daemonSets)
+    var target = InstallTarget(platform: Platform(apiGroups: groups), location: location)
+    for kind in [Deployment.resource, DaemonSet.resource] {
+      for namespace in target.trustedNamespaces.union([PlatformInfo.serviceLBNamespace]).sorted() {
+        for workload in try await objects(kind, in: namespace) { target.add(workload, kind) }
+      }
+    }
     for kind in [Self.statefulSets, Self.cronJobs] {
-      target.workloads += try await objects(kind, in: namespace)
+      target.workloads += try await objects(kind, in: target.namespace)
     }
     target.loadBalancers = try await client.list(Service.self).items.filter {
       $0.spec?.type == .loadBalancer
     }
-    for (kind, workloads) in [(Deployment.resource, deployments), (DaemonSet.resource, daemonSets)]
-    {
-      for workload in workloads {
-        target.platformInfo.add(workload: workload.value, kind, ownNamespace: namespace)
+    return target
+  }
+
+  /// Reads the workloads of all other namespaces, which cause only warnings. So does a list that cannot be decoded,
+  /// because a tenant can nest a workload's metadata too deeply.
+  private func addOtherWorkloads(to target: inout InstallTarget) async throws {
+    let known = Set(target.workloads.map(\.metadata.namespace))
+    for kind in [Deployment.resource, DaemonSet.resource] {
+      do {
+        for workload in try await objects(kind) where !known.contains(workload.metadata.namespace) {
+          target.add(workload, kind)
+        }
+      } catch let error as KubernetesError where error.failure == .malformedResponse {
+        let message = "cannot check the \(kind.plural) of other namespaces: \(error)"
+        write(Finding(.warning, message).text(style))
       }
     }
-    return target
   }
 
   /// Also reads the configuration, the platform, and the objects and CRDs that need a repair.
   func readTargetForInstall() async throws -> InstallTarget {
     var target = try await readTarget()
+    try await addOtherWorkloads(to: &target)
     let namespace = target.namespace
     target.nodes = try await client.list(Node.self).items
     target.namespaceObject = try await client.find(Namespace.self, namespace)
@@ -145,22 +160,6 @@ package struct Installer: Sendable {
       }
     }
     return target
-  }
-
-  /// Returns the namespace that the user specified, or the namespace of a current or earlier installation.
-  private func resolveNamespace(deployments: [LiveObject]) async throws -> String {
-    let operatorNamespace = deployments.first(where: { MetalLBComponent($0.metadata) == .operator }
-    )?.metadata.namespace
-    if let namespace = specifiedNamespace ?? operatorNamespace { return namespace }
-    let binding = try await client.find(
-      ClusterRoleBinding.self, Installation.operatorRoleBindingName)
-    if let namespace = binding?.subjects?.first?.namespace { return namespace }
-    let pools = try await objects(IPAddressPool.resource) + objects(AddressPool.resource)
-    let namespaces = Set(pools.compactMap(\.metadata.namespace))
-    guard let namespace = namespaces.first, namespaces.count == 1 else {
-      return Installation.defaultNamespace
-    }
-    return namespace
   }
 
   /// Lists the objects of a kind. The list is empty if the kind is confirmed to be missing.

@@ -124,11 +124,9 @@ package struct ClusterOptions: ParsableArguments {
   /// Returns the MetalLB namespace that the user specified. Falls back to detecting the namespace in the cluster.
   func resolveNamespace(_ client: APIClient) async throws -> String {
     if let specifiedNamespace { return specifiedNamespace }
-    let reader = ClusterReader(client: client)
-    let location = try await MetalLBLocation(named: nil, reader: reader)
-    try reader.throwIfServerUnresponsive()
+    let location = try await MetalLBLocation(named: nil, reader: ClusterReader(client: client))
     // Fail instead of guessing, because the wrong namespace would look like an installation without any objects.
-    if let failure = location.searchFailure { throw failure }
+    if let doubt = location.doubt { throw doubt }
     return location.namespace
   }
 

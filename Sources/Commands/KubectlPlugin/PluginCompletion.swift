@@ -143,17 +143,22 @@ struct PluginCompletion {
 
   private func fetchNames(of kind: ResourceKind, in namespace: String? = nil) async -> [Candidate] {
     let arguments = invocation.arguments(for: OptionSyntax.all(of: ClusterOptions.self))
-    guard var configuration = try? ClusterOptions.parse(arguments).configuration() else {
-      return []
-    }
+    guard let options = try? ClusterOptions.parse(arguments),
+      var configuration = try? options.configuration()
+    else { return [] }
     // A credential plugin must not prompt the user or block the shell.
     configuration.isAttended = false
+    let timeout = configuration.requestTimeout ?? Self.timeout
+    configuration.requestTimeout = timeout
     let client = APIClient(configuration: configuration, userAgent: "metallb-complete")
-      .withTimeout(configuration.requestTimeout ?? Self.timeout)
-    let usesContextNamespace = [Service.resource, GatewayChecker.resource].contains(kind)
+      .withTimeout(timeout)
+    var scope = kind.isNamespaced ? namespace ?? client.namespace : nil
+    if kind.group == metalLBGroup {
+      guard let installation = try? await options.resolveNamespace(client) else { return [] }
+      scope = installation
+    }
     let list = try? await client.list(
-      kind, namespace: namespace ?? (usesContextNamespace ? client.namespace : nil),
-      options: ListOptions(representation: .metadata))
+      kind, namespace: scope, options: ListOptions(representation: .metadata))
     return (list?.items ?? []).compactMap { $0[path: ["metadata", "name"]]?.stringValue }.sorted()
       .map { Candidate(word: $0) }
   }

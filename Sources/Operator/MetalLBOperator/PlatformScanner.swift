@@ -49,7 +49,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
   /// Whether a scan has succeeded. Until then, ``platformInfo`` contains only the version.
   var hasScanned: Bool { state.withLock { $0.hasScanned } }
 
-  /// Whether the last successful scan could list the DaemonSets, and would therefore have found other speakers.
+  /// Whether the last successful scan could list the DaemonSets and the bindings, and would therefore have found other speakers.
   var hasScannedDaemonSets: Bool { state.withLock { $0.hasScannedDaemonSets } }
 
   /// Whether the namespace still contains the speakers of upstream's chart, which a migration is about to delete.
@@ -89,7 +89,9 @@ final class PlatformScanner: ServiceLifecycle.Service {
       let before = (state.platformInfo, state.hasScanned, state.hasScannedDaemonSets)
       state.platformInfo = found
       state.hasScanned = true
-      state.hasScannedDaemonSets = !state.forbiddenResources.contains(DaemonSet.resource.plural)
+      state.hasScannedDaemonSets = state.forbiddenResources.isDisjoint(with: [
+        DaemonSet.resource.plural, ClusterRoleBinding.resource.plural,
+      ])
       return before != (found, true, state.hasScannedDaemonSets)
     }
     if hasChanged { changes.send(()) }
@@ -110,10 +112,29 @@ final class PlatformScanner: ServiceLifecycle.Service {
         if let node = try? node.decode(Node.self) { platformInfo.add(node) }
       }
     }
+    var registered: Set<String> = [namespace]
+    try await skippingIfForbidden(ClusterRoleBinding.resource.plural) {
+      try await client.forEach(ClusterRoleBinding.resource, options: options) { binding in
+        let accounts = try binding.decode(ClusterRoleBinding.self).metalLBAccounts
+        registered.formUnion(accounts.map(\.namespace))
+      }
+    }
+    func addWorkloads(_ kind: ResourceKind, in scope: String?) async throws {
+      try await client.forEach(kind, namespace: scope, options: options) { object in
+        platformInfo.add(
+          workload: try object.value(), kind, ownNamespace: namespace,
+          registeredNamespaces: registered)
+      }
+    }
     for kind in [DaemonSet.resource, Deployment.resource] {
       try await skippingIfForbidden(kind.plural) {
-        try await client.forEach(kind, options: options) { object in
-          platformInfo.add(workload: try object.value(), kind, ownNamespace: namespace)
+        do {
+          try await addWorkloads(kind, in: nil)
+        } catch let error as KubernetesError where error.failure == .malformedResponse {
+          // A tenant can make the list unreadable by nesting metadata too deeply. Only keepalived can then be missed.
+          for scope in registered.union([PlatformInfo.serviceLBNamespace]) {
+            try await addWorkloads(kind, in: scope)
+          }
         }
       }
     }

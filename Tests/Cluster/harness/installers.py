@@ -57,6 +57,16 @@ def workload(
     return new_object("apps/v1", kind, name, namespace, labels, annotations, spec=spec)
 
 
+def account_binding(
+    name: str, role: str, account: str, namespace: str, labels: Labels | None = None, kind: str = "ClusterRoleBinding"
+) -> JSONObject:
+    """Returns a binding of a ClusterRole to a ServiceAccount."""
+    subjects = [{"kind": "ServiceAccount", "name": account, "namespace": namespace}]
+    reference = {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role}
+    scope = namespace if kind == "RoleBinding" else None
+    return new_object("rbac.authorization.k8s.io/v1", kind, name, scope, labels, subjects=subjects, roleRef=reference)
+
+
 def limit_range(minimum: dict[str, str]) -> JSONObject:
     return new_object("v1", "LimitRange", "minimum", NAMESPACE, spec={"limits": [{"type": "Container", "min": minimum}]})
 

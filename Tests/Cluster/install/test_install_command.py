@@ -13,6 +13,7 @@ from harness.installers import (
     NAMESPACED_KINDS,
     OPERATOR,
     WEBHOOK_SERVER,
+    account_binding,
     k3s_annotations,
     limit_range,
     objects,
@@ -78,7 +79,8 @@ def assert_nothing_is_installed(api):
 @pytest.mark.parametrize("page, manager, item", OTHER_INSTALLATIONS)
 def test_commands_leave_another_installation_alone(api, page, manager, item):
     assert (ROOT / "docs/installation" / page).exists()
-    with api.applied(item, manager=manager):
+    binding = account_binding("other", "metallb-manager-role", "manager-account", item["metadata"].get("namespace", "default"))
+    with api.applied(item, binding, manager=manager):
         for command in "install", "uninstall --yes":
             assert f"docs/installation/{page}" in metallb(f"{command} --metallb-namespace=default --timeout=0", status=2)
         assert api.list(item["kind"], "")
@@ -135,7 +137,7 @@ def test_install_lists_the_services_that_would_lose_an_address(api, entry, servi
 
 
 def test_install_distinguishes_a_leftover_address_from_a_running_load_balancer(api, subtests):
-    service_lb = workload("DaemonSet", "svclb-router", {"svccontroller.k3s.cattle.io/svcname": "router"})
+    service_lb = workload("DaemonSet", "svclb-router", {"svccontroller.k3s.cattle.io/svcname": "router"}, "kube-system")
     service = new_object("v1", "Service", "router", spec={"type": "LoadBalancer", "ports": [{"port": 80}]})
     keep, replace = "install --filename", "patch service router"
     for name, platform, address, advice in [

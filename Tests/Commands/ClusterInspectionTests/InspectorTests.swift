@@ -846,9 +846,17 @@ import Timekeeping
 
   @Test func `Speakers in another namespace are reported`() async throws {
     try await withFixture { fixture in
+      let binding = ClusterRoleBinding(
+        metadata: ObjectMeta(name: fixture.cluster.uniqueName("speaker")),
+        roleRef: RoleReference(kind: "ClusterRole", name: "metallb-system:speaker"),
+        subjects: [
+          Subject(kind: "ServiceAccount", name: "speaker", namespace: fixture.cluster.namespace)
+        ])
+      _ = try await fixture.cluster.client.create(binding)
       let elsewhere = try await Inspector(
         client: fixture.cluster.client, sendsProbes: false, metalLBNamespace: "default"
       ).status()
+      try await fixture.cluster.client.delete(ClusterRoleBinding.self, binding.metadata.name)
       #expect(elsewhere.result == .broken)
       #expect(elsewhere.problems.first?.reason == .notInstalled)
       #expect(elsewhere.readIssues.otherInstallations.contains(fixture.cluster.namespace))

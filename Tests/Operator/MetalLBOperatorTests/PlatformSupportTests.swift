@@ -147,7 +147,16 @@ import Testing
       let labels = ["app": "metallb", "component": "speaker"]
       $0.add(
         workload: workload("speaker", podLabels: labels), DaemonSet.resource,
-        ownNamespace: operatorNamespace)
+        ownNamespace: operatorNamespace, registeredNamespaces: ["other"])
+    },
+    PlatformCase(testDescription: "a tenant's lookalikes", status: .supported, reason: .supported) {
+      for lookalike in [
+        workload("speaker", podLabels: ["app": "metallb", "component": "speaker"]),
+        workload("lb", image: "quay.io/metallb/speaker:v0.15.2"),
+        workload("svclb-web", labels: ["svccontroller.k3s.cattle.io/svcname": "web"]),
+      ] {
+        $0.add(workload: lookalike, DaemonSet.resource, ownNamespace: operatorNamespace)
+      }
     },
     PlatformCase(
       testDescription: "a Helm release of MetalLB in the same namespace", status: .unsupported,
@@ -168,7 +177,7 @@ import Testing
     ) {
       $0.add(
         workload: workload("lb", image: "quay.io/metallb/speaker:v0.15.2"), DaemonSet.resource,
-        ownNamespace: operatorNamespace)
+        ownNamespace: operatorNamespace, registeredNamespaces: ["other"])
     },
     PlatformCase(testDescription: "our own speakers", status: .supported, reason: .supported) {
       let labels = ["app": "metallb", "component": "speaker"]

@@ -29,6 +29,8 @@ package struct PlatformInfo: Sendable, Hashable {
     isMicroShift || serviceLBNode != nil || serviceLBWorkload != nil
   }
 
+  /// The namespace in which K3s creates the workloads of ServiceLB.
+  package static let serviceLBNamespace = "kube-system"
   private static let k3sArgumentsAnnotation = "k3s.io/node-args"
   private static let kubeProxy = NamespacedName(namespace: "kube-system", name: "kube-proxy")
   private static let microShiftVersion = NamespacedName(
@@ -51,12 +53,16 @@ package struct PlatformInfo: Sendable, Hashable {
   /// - Parameters:
   ///   - workload: A Deployment or DaemonSet in any namespace.
   ///   - namespace: The operator's namespace.
+  ///   - registeredNamespaces: The namespaces that an administrator has given MetalLB's permissions. A speaker in any
+  ///     other namespace is a lookalike.
   package mutating func add(
-    workload: JSONValue, _ kind: ResourceKind, ownNamespace namespace: String
+    workload: JSONValue, _ kind: ResourceKind, ownNamespace namespace: String,
+    registeredNamespaces: Set<String> = []
   ) {
     guard let metadata = try? workload["metadata"]?.decode(ObjectMeta.self) else { return }
     let name = "\(kind.kind) \(metadata.namespacedName)"
-    if metadata.labels["svccontroller.k3s.cattle.io/svcname"] != nil {
+    let hasServiceLBLabel = metadata.labels["svccontroller.k3s.cattle.io/svcname"] != nil
+    if hasServiceLBLabel, metadata.namespace == Self.serviceLBNamespace {
       serviceLBWorkload = Self.firstInSortOrder(serviceLBWorkload, name)
     }
     let template = workload[path: ["spec", "template"]]
@@ -66,7 +72,9 @@ package struct PlatformInfo: Sendable, Hashable {
     }
     let isOwn =
       metadata.namespacedName == NamespacedName(namespace: namespace, name: ComponentName.speaker)
-    if kind.kind == "DaemonSet", !isOwn, Self.isSpeaker(template: template, containers: containers)
+    let isTrusted = registeredNamespaces.union([namespace]).contains(metadata.namespace ?? "")
+    if kind.kind == "DaemonSet", isTrusted, !isOwn,
+      Self.isSpeaker(template: template, containers: containers)
     {
       otherSpeakerDaemonSet = min(
         otherSpeakerDaemonSet ?? metadata.namespacedName, metadata.namespacedName)
