@@ -505,14 +505,24 @@ let groups: [[Target]] = [
           unixSignals,
         ],
         swiftSettings: settings),
+      // These tests also cover ClusterModel, ChangePlanning and Reports, which need the same fixtures.
       .testTarget(
-        name: "ClusterInspectionTests",
+        name: "DiagnosisTests",
         dependencies: [
-          "Announcement", "ChangePlanning", "ClusterAccess", "ClusterConfiguration", "ClusterModel",
+          "Announcement", "BGP", "ChangePlanning", "ClusterConfiguration", "ClusterModel",
+          "Diagnosis",
+          "GoldenFiles", "KubernetesAPI", "KubernetesYAML", "Layer2", "LegacyConfiguration",
+          "MetalLBAPI",
+          "NetworkAddresses", "OperatorRendering", "Reports", "SeededRandomness",
+          "ServiceAssignment",
+        ], exclude: ["Golden"], swiftSettings: settings),
+      .testTarget(
+        name: "ClusterAccessTests",
+        dependencies: [
+          "ChangePlanning", "ClusterAccess", "ClusterConfiguration", "ClusterModel",
           "Diagnosis", "GoldenFiles", "KubernetesAPI", "KubernetesClient", "KubernetesTesting",
           "KubernetesYAML", "LabCluster", "LegacyConfiguration", "ManualTime", "MetalLBAPI",
-          "NetworkAddresses", "OperatorRendering", "Reports", "SeededRandomness",
-          "ServiceAssignment", "Timekeeping",
+          "NetworkAddresses", "OperatorRendering", "Reports", "ServiceAssignment", "Timekeeping",
         ], exclude: ["Golden"], swiftSettings: settings),
       .testTarget(
         name: "CommandLineTests",

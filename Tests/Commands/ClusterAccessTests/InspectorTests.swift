@@ -232,7 +232,10 @@ import Timekeeping
           metadata: ObjectMeta(
             name: "speaker-\(node)", namespace: namespace,
             labels: [StatusLabel.componentType: "speaker", StatusLabel.nodeName: node])))
-      state.status = .init(conditions: [ShopCluster.acceptsQueries])
+      let acceptsQueries = Condition(
+        type: ConfigurationState.acceptsQueriesCondition, status: .true,
+        lastTransitionTime: Timestamp(seconds: 0), reason: "Supported", message: "supported")
+      state.status = .init(conditions: [acceptsQueries])
       _ = try await client.updateStatus(state)
     }
   }
