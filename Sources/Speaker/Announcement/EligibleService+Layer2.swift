@@ -14,7 +14,7 @@ extension EligibleService {
 extension [ConfiguredL2Advertisement] {
   /// Whether nodes answer ARP and NDP requests. True if any advertisement enables this, or if there are no
   /// advertisements.
-  var respondsToAddressResolution: Bool {
+  package var respondsToAddressResolution: Bool {
     isEmpty || contains(where: \.respondsToAddressResolution)
   }
 

@@ -1,7 +1,7 @@
-import ClusterConfiguration
+package import ClusterConfiguration
 import KubernetesAPI
 import Layer2
-import NetworkAddresses
+package import NetworkAddresses
 
 /// Decides what one node announces on layer 2.
 ///
@@ -211,7 +211,7 @@ package struct Layer2Policy: Sendable, Hashable {
   }
 
   /// Returns the union of the interfaces of all advertisements that select a node.
-  func interfaces(
+  package func interfaces(
     of advertisements: [ConfiguredL2Advertisement], node: String, _ cluster: ClusterView
   ) -> NameSelection {
     let labels = cluster.nodes[node]?.labels ?? [:]

@@ -84,7 +84,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
 
     var isWorking: Bool { !families.isSubset(of: interruptedFamilies) }
 
-    func sharesSubnet(with other: Interface) -> Bool {
+    /// Returns whether the interfaces of two nodes have different addresses on one subnet.
+    package func sharesSubnet(with other: Interface) -> Bool {
       links.contains { other.links.contains(where: $0.isNeighbor) }
     }
   }
