@@ -9,7 +9,7 @@ import OperatorRendering
 struct InstallTarget: Sendable {
   var platform: Platform
   var location: MetalLBLocation
-  /// The Deployments and DaemonSets that were read, and the StatefulSets and CronJobs of ``namespace``.
+  /// The Deployments and DaemonSets of all namespaces, and the StatefulSets and CronJobs of ``namespace``.
   var workloads: [LiveObject] = []
   var platformInfo = PlatformInfo()
   var nodes: [Node] = []
@@ -29,7 +29,7 @@ struct InstallTarget: Sendable {
   var namespace: String { location.namespace }
 
   /// The namespaces whose workloads can belong to an installation. Any other namespace may belong to a tenant.
-  var trustedNamespaces: Set<String> { location.registeredNamespaces.union([namespace]) }
+  private var trustedNamespaces: Set<String> { location.registeredNamespaces.union([namespace]) }
 
   var operatorDeployment: LiveObject? {
     components.first {

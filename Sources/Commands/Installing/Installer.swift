@@ -99,9 +99,7 @@ package struct Installer: Sendable {
 
     var target = InstallTarget(platform: Platform(apiGroups: groups), location: location)
     for kind in [Deployment.resource, DaemonSet.resource] {
-      for namespace in target.trustedNamespaces.union([PlatformInfo.serviceLBNamespace]).sorted() {
-        for workload in try await objects(kind, in: namespace) { target.add(workload, kind) }
-      }
+      for workload in try await objects(kind) { target.add(workload, kind) }
     }
     for kind in [Self.statefulSets, Self.cronJobs] {
       target.workloads += try await objects(kind, in: target.namespace)
@@ -112,26 +110,9 @@ package struct Installer: Sendable {
     return target
   }
 
-  /// Reads the workloads of all other namespaces, which cause only warnings. So does a list that cannot be decoded,
-  /// because a tenant can nest a workload's metadata too deeply.
-  private func addOtherWorkloads(to target: inout InstallTarget) async throws {
-    let known = Set(target.workloads.map(\.metadata.namespace))
-    for kind in [Deployment.resource, DaemonSet.resource] {
-      do {
-        for workload in try await objects(kind) where !known.contains(workload.metadata.namespace) {
-          target.add(workload, kind)
-        }
-      } catch let error as KubernetesError where error.failure == .malformedResponse {
-        let message = "cannot check the \(kind.plural) of other namespaces: \(error)"
-        write(Finding(.warning, message).text(style))
-      }
-    }
-  }
-
   /// Also reads the configuration, the platform, and the objects and CRDs that need a repair.
   func readTargetForInstall() async throws -> InstallTarget {
     var target = try await readTarget()
-    try await addOtherWorkloads(to: &target)
     let namespace = target.namespace
     target.nodes = try await client.list(Node.self).items
     target.namespaceObject = try await client.find(Namespace.self, namespace)

@@ -7,7 +7,6 @@ package struct JSONParsingError: Error, Hashable, Sendable, CustomStringConverti
     case invalidNumber
     case invalidUTF8
     case controlCharacter
-    case tooDeep(limit: Int)
     case trailingBytes
     case tooLong
   }
@@ -25,7 +24,6 @@ package struct JSONParsingError: Error, Hashable, Sendable, CustomStringConverti
       case .invalidNumber: "invalid number literal"
       case .invalidUTF8: "invalid UTF-8 in string literal"
       case .controlCharacter: "invalid control character in string literal"
-      case .tooDeep(let limit): "exceeded max depth of \(limit)"
       case .trailingBytes: "invalid character after top-level value"
       case .tooLong: "JSON input must be smaller than 2 GiB"
       }
@@ -35,7 +33,8 @@ package struct JSONParsingError: Error, Hashable, Sendable, CustomStringConverti
 
 extension JSONValue {
   /// The maximum nesting depth of arrays and objects. It is far below Go's limit of 10,000 because parsing is
-  /// recursive.
+  /// recursive. A deeper container is read as `null`: anyone can nest the `managedFields` of an object, and that must not
+  /// make a whole list unreadable.
   package static let maximumDepth = 512
 
   /// Parses `bytes` as exactly one JSON text (RFC 8259). If a key is repeated, the last value wins, as in Go's decoder.
@@ -139,9 +138,7 @@ struct JSONParser: ~Escapable {
   private mutating func parseContainer(
     _ kind: JSONText.Token.Kind, until closing: UInt8, depth: Int
   ) throws(JSONParsingError) {
-    guard depth <= JSONValue.maximumDepth else {
-      throw error(.tooDeep(limit: JSONValue.maximumDepth))
-    }
+    guard depth <= JSONValue.maximumDepth else { return try skipContainer() }
     let index = tokens.count
     appendToken(kind, from: offset)
     offset += 1
@@ -158,6 +155,23 @@ struct JSONParser: ~Escapable {
     }
     offset += 1
     tokens[index].next = Int32(tokens.count)
+  }
+
+  /// Records an array or an object as `null`. Only its strings and its number of brackets are checked.
+  private mutating func skipContainer() throws(JSONParsingError) {
+    var openCount = 0
+    repeat {
+      let byte = try peek()
+      guard byte != UInt8(ascii: "\"") else {
+        try parseString()
+        tokens.removeLast()
+        continue
+      }
+      if byte == UInt8(ascii: "{") || byte == UInt8(ascii: "[") { openCount += 1 }
+      if byte == UInt8(ascii: "}") || byte == UInt8(ascii: "]") { openCount -= 1 }
+      offset += 1
+    } while openCount > 0
+    appendToken(.null, from: offset)
   }
 
   /// Parses a number (RFC 8259 §6).

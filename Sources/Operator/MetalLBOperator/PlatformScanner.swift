@@ -119,22 +119,12 @@ final class PlatformScanner: ServiceLifecycle.Service {
         registered.formUnion(accounts.map(\.namespace))
       }
     }
-    func addWorkloads(_ kind: ResourceKind, in scope: String?) async throws {
-      try await client.forEach(kind, namespace: scope, options: options) { object in
-        platformInfo.add(
-          workload: try object.value(), kind, ownNamespace: namespace,
-          registeredNamespaces: registered)
-      }
-    }
     for kind in [DaemonSet.resource, Deployment.resource] {
       try await skippingIfForbidden(kind.plural) {
-        do {
-          try await addWorkloads(kind, in: nil)
-        } catch let error as KubernetesError where error.failure == .malformedResponse {
-          // A tenant can make the list unreadable by nesting metadata too deeply. Only keepalived can then be missed.
-          for scope in registered.union([PlatformInfo.serviceLBNamespace]) {
-            try await addWorkloads(kind, in: scope)
-          }
+        try await client.forEach(kind, options: options) { object in
+          platformInfo.add(
+            workload: try object.value(), kind, ownNamespace: namespace,
+            registeredNamespaces: registered)
         }
       }
     }

@@ -102,6 +102,10 @@ def run_commands(plane, commands):
         if command == "completion":
             return run(f"metallb __complete explain --kubeconfig {plane.kubeconfig} --request-timeout 60s pool/")
         result = Cluster(plane).run(command)
+        if command.startswith("gather"):
+            # The archive includes MetalLB's resources from all namespaces, which shows misplaced ones.
+            report = run("tar -xOf gather.tar --wildcards '*status.txt'", cwd=plane.directory)
+            return result.status, report.splitlines()[0]
         return result.status, sorted(result.writes), "" if command.startswith("install") else result.output
 
     with concurrent.futures.ThreadPoolExecutor(2) as pool:

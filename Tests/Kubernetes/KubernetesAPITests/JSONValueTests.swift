@@ -74,7 +74,13 @@ import Testing
   @Test func `Nesting is bounded`() {
     let deep = String(repeating: "[", count: 100_000)
     let error = #expect(throws: JSONParsingError.self) { try JSONValue(parsing: deep) }
-    #expect(error?.reason == .tooDeep(limit: 512))
+    #expect(error?.reason == .unexpectedEnd)
+  }
+
+  @Test func `A value that is nested too deeply hides no other value`() throws {
+    let deep = String(repeating: #"{"}":"#, count: 600) + "[]" + String(repeating: "}", count: 600)
+    let list = try JSONValue(parsing: #"[{"fields": \#(deep), "name": "a"}, {"name": "b"}]"#)
+    #expect(list.arrayValue?.map { $0["name"] } == ["a", "b"])
   }
 
   @Test func `Strings must be UTF-8`() {

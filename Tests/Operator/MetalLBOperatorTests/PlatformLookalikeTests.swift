@@ -10,10 +10,9 @@ import Timekeeping
 @testable import MetalLBOperator
 
 @Suite(.timeLimit(.minutes(3))) struct PlatformLookalikeTests {
-  @Test(arguments: [false, true])
-  func `Only speakers in a namespace with MetalLB's binding belong to another installation`(
-    isListTooDeep: Bool
-  ) async throws {
+  @Test func `Only speakers in a namespace with MetalLB's binding belong to another installation`()
+    async throws
+  {
     @Sendable func speakers(in namespace: String) -> String {
       """
       {"metadata": {"name": "speaker", "namespace": "\(namespace)"},
@@ -25,12 +24,9 @@ import Timekeeping
        "roleRef": {"apiGroup": "", "kind": "ClusterRole", "name": "metallb:speaker"},
        "subjects": [{"kind": "ServiceAccount", "name": "speaker", "namespace": "other"}]}
       """
-    let nested = String(repeating: "[", count: 600) + String(repeating: "]", count: 600)
     let itemsByPath = [
       "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings": binding,
-      "/apis/apps/v1/namespaces/other/daemonsets": speakers(in: "other"),
-      "/apis/apps/v1/daemonsets": isListTooDeep
-        ? nested : "\(speakers(in: "a-tenant")), \(speakers(in: "other"))",
+      "/apis/apps/v1/daemonsets": "\(speakers(in: "a-tenant")), \(speakers(in: "other"))",
     ]
     let script: ScriptedServer.Script = { request, response in
       let path = String(request.target.prefix { $0 != "?" })

@@ -30,7 +30,7 @@ package struct PlatformInfo: Sendable, Hashable {
   }
 
   /// The namespace in which K3s creates the workloads of ServiceLB.
-  package static let serviceLBNamespace = "kube-system"
+  private static let serviceLBNamespace = "kube-system"
   private static let k3sArgumentsAnnotation = "k3s.io/node-args"
   private static let kubeProxy = NamespacedName(namespace: "kube-system", name: "kube-proxy")
   private static let microShiftVersion = NamespacedName(
