@@ -70,8 +70,10 @@ extension ServiceConvergence {
       }
     }
     if let remaining = decision.update?.ingressIPs {
-      let isInvalid = !context.invalidAddresses.isEmpty || outcome == .failed(.noPools)
-      decision.isRevocation = isInvalid && !service.ingressIPs.allSatisfy(remaining.contains)
+      let removed = service.ingressIPs.filter { !remaining.contains($0) }.compactMap {
+        IPAddress($0)
+      }
+      decision.isRevocation = !removed.allSatisfy(context.allowedAddresses.contains)
     }
     let pool = decidingPool(of: outcome, context)
     records[key]?.decidingPool = pool
@@ -184,6 +186,8 @@ extension ServiceConvergence {
     var needsConfigurationCheck = false
     /// The Service's current addresses, if it cannot keep all of them.
     var invalidAddresses: [IPAddress] = []
+    /// The Service's current addresses, if it would be allowed to keep them.
+    var allowedAddresses: [IPAddress] = []
   }
 
   private mutating func decide(_ context: inout DecisionContext) -> ServiceDecision.Outcome {
@@ -227,6 +231,7 @@ extension ServiceConvergence {
       var violation: AllocationError?
       switch claimCurrentAddresses(current, intent.allocatorRequest(families), &context) {
       case .success(let assignment):
+        context.allowedAddresses = current
         if let requested = intent.requestedPool, requested != assignment.pool {
           violation = .notInRequestedPool(current[0], owner: assignment.pool, requested: requested)
         }
@@ -271,7 +276,8 @@ extension ServiceConvergence {
   private mutating func revoke(
     _ addresses: [IPAddress], _ violation: AllocationError, _ context: inout DecisionContext
   ) {
-    records[context.key]?.revokedAddresses = addresses
+    let earlier = records[context.key]?.revokedAddresses ?? []
+    records[context.key]?.revokedAddresses = earlier + addresses.filter { !earlier.contains($0) }
     records[context.key]?.waitingSince = nil
     // As in upstream, a move to the requested pool has no event of its own.
     if case .notInRequestedPool = violation { return }

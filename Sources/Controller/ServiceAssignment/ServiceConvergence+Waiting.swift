@@ -58,7 +58,8 @@ extension ServiceConvergence {
   mutating func waitForGracePeriod(
     of addresses: [IPAddress], _ violation: AllocationError, _ context: inout DecisionContext
   ) -> Bool {
-    guard let now, let record = records[context.key], record.revokedAddresses != addresses,
+    guard let now, let record = records[context.key],
+      !addresses.contains(where: record.revokedAddresses.contains),
       context.statusView.addresses != .none,
       isCausedByConfiguration(violation, addresses, record, context)
     else { return false }

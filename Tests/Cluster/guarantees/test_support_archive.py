@@ -20,7 +20,7 @@ pytestmark = [pytest.mark.ci, pytest.mark.control_plane()]
 
 HOSTILE = "visible\x1b[31m\x9b\u202e\nforged"
 URL = "https://user:s3cr3t-user@hook.example/s3cr3t-path?token=s3cr3t-query"
-INVALID_URL = f'"{URL} s3cr3t-rest" is not a valid hook URL: use an https:// URL'
+INVALID_URL = f'"{URL}" is not a valid hook URL: use an https:// URL'
 COMPRESSED = base64.b64encode(gzip.compress(b'{"spec":{"password":"s3cr3t-compressed"}}', mtime=0)).decode()
 COPIES = {"objectset.rio.cattle.io/applied": COMPRESSED, "kubectl.kubernetes.io/last-applied-configuration": "s3cr3t-applied"}
 

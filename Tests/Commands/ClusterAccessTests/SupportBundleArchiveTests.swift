@@ -1,4 +1,5 @@
 import Foundation
+import KubernetesAPI
 import Testing
 
 @testable import ClusterAccess
@@ -38,8 +39,6 @@ import Testing
     ("POST https://u:x@a.example:8443/x?x failed", "POST https://a.example:8443/(removed) failed"),
     (#"{"a":"Get \"http://[::1]?x\""}"#, #"{"a":"Get \"http://[::1]/(removed)\""}"#),
     ("proxy http://u:x/x@a.example", "proxy (removed)"),
-    (#""a.example/ x" is not a valid hook URL: use"#, "(removed) is not a valid hook URL: use"),
-    (#"floatingIPHook.url: "a.example/x"#, "floatingIPHook.url: (removed)"),
     ("a\u{1B}[31m\r\u{202E}é\n", #"a\u{1b}[31m\u{d}\u{202e}é"# + "\n"),
   ])
   func `Only passwords and the secret parts of URLs are removed from text`(
@@ -59,5 +58,14 @@ import Testing
     let gaps = files.files[2].text.split(separator: "\n")
     #expect(gaps.map { $0.prefix { $0 != ":" } } == ["nodes", "second", "third"])
     #expect(gaps.contains { $0.contains("6 of 14") })
+  }
+
+  @Test func `Large objects displace neither small ones nor the logs`() throws {
+    var bundle = SupportBundle(sizeLimit: 3000)
+    let large: JSONValue = ["text": .string(String(repeating: "x", count: 2000))]
+    try bundle.add(yaml: [large, ["name": "small"], large], path: "services.yaml")
+    #expect(bundle.files.map(\.text) == ["---\nname: small\n"])
+    #expect(bundle.omissions.count == 1)
+    #expect(bundle.remainingBytes > 2000)
   }
 }

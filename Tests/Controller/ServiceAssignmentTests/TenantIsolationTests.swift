@@ -62,6 +62,19 @@ import Testing
     #expect(restarted.settle(victim).decision.update == nil)
   }
 
+  @Test func `Only a move away from an address that the Service may keep is no revocation`() {
+    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29", "fd00::/125"]))
+    var tenant = convergence.settle(dualStackService()).service
+    tenant.spec?.clusterIPs = ["10.96.0.1"]
+    tenant.spec?.ipFamilyPolicy = "SingleStack"
+    let (singleStack, stored) = convergence.settle(tenant)
+    #expect(singleStack.isRevocation)
+    tenant = stored
+    tenant.spec?.loadBalancerIP = "203.0.113.7"
+    let move = convergence.converge(tenant)
+    #expect(move.update?.ingressIPs == ["203.0.113.7"] && !move.isRevocation)
+  }
+
   @Test func `The retentions of one namespace do not displace those of another`() {
     var convergence = ServiceConvergence(
       poolWithExtensions(pool("gold", ["10.0.0.0/16"]), .init(retainFor: "1h")))

@@ -9,7 +9,6 @@ enum BundleText {
   /// Returns the text as a single line, without control characters, passwords, or the parts of a URL that can be secret.
   static func line(_ text: String) -> String {
     var line = escapingControlCharacters(text)
-    if line.hasBytes("ook") { line = removingInvalidHookURL(line) }
     if line.hasBytes("://") { line = shorteningURLs(line) }
     if line.hasBytes("assword") { line = removingPasswords(line) }
     return line
@@ -57,16 +56,6 @@ enum BundleText {
   /// A URL ends at a space or a double quote, which is escaped in a JSON log.
   private static func shorteningURLs(_ line: String) -> String {
     line.replacing(#/\w{1,16}://(?:[^\s"\\]|\\[^"])+/#) { origin(ofURL: String($0.output)) }
-  }
-
-  /// The validation error quotes the value, which need not look like a URL. Either end of the error may be cut off.
-  private static func removingInvalidHookURL(_ line: String) -> String {
-    let field = line.firstRange(of: "floatingIPHook.url: ")?.upperBound
-    let complaint = line.ranges(of: " is not a valid hook URL").last?.lowerBound
-    guard field != nil || complaint != nil else { return line }
-    let end = complaint ?? line.endIndex
-    let start = min(field ?? line.firstIndex(of: "\"") ?? line.startIndex, end)
-    return "\(line[..<start])\(replacement)\(line[end...])"
   }
 
   /// Removes `password: x` in YAML and JSON, including JSON embedded in a string, and FRR's `neighbor 192.0.2.1

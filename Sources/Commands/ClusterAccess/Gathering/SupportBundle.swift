@@ -28,9 +28,22 @@ package struct SupportBundle: Sendable {
     store(BundleText.strings(in: value).prettyPrinted(), path: path)
   }
 
+  /// Adds objects, using at most a third of the remaining space. The largest are left out first, so that a tenant's
+  /// objects cannot displace the others or the logs.
   mutating func add(yaml documents: [JSONValue], path: String) throws {
     let texts = try documents.map { try "---\n" + BundleText.strings(in: $0).yamlText() }
-    store(texts.joined(), path: path)
+    var space = remainingBytes / 3
+    let bySize = texts.indices.sorted { texts[$0].utf8.count < texts[$1].utf8.count }
+    let kept = bySize.prefix { index in
+      space -= texts[index].utf8.count
+      return space >= 0
+    }
+    if kept.count < texts.count {
+      let count = texts.count - kept.count
+      omissions.append(
+        "\(path): the largest \(count) of \(texts.count) objects exceed the size limit")
+    }
+    store(kept.sorted().map { texts[$0] }.joined(), path: path)
   }
 
   private mutating func store(_ text: String, path: String, maximumSize: Int? = nil) {

@@ -36,7 +36,7 @@ struct ParsedL2Advertisement: Sendable, Hashable {
     if let floatingIPHook = configured.floatingIPHook, !floatingIPHook.hasUsableURL {
       throw FieldError(
         .invalidExtension, field: "spec.extensions.floatingIPHook.url",
-        "\"\(floatingIPHook.url)\" is not a valid hook URL: use an https:// URL with a host and a path, and without a username or password"
+        "not a valid hook URL: use an https:// URL with a host and a path, and without a username or password"
       )
     }
   }
