@@ -10,8 +10,9 @@ import Timekeeping
 
 /// Computes and executes plans that move addresses between nodes.
 extension Inspector {
+  /// - Parameter checksNextNodes: Whether to ask the other speakers whether their nodes can take over.
   /// - Throws: `InspectionError` if the node does not exist, or if the Services cannot be read.
-  package func drainPlan(for node: String) async throws -> DrainPlan {
+  package func drainPlan(for node: String, checksNextNodes: Bool = true) async throws -> DrainPlan {
     let (cluster, services, endpoints) = try await readPlanInputs(draining: node)
     guard cluster.nodes?.contains(where: { $0.metadata.name == node }) == true else {
       throw InspectionError("node \"\(node)\" not found")
@@ -20,6 +21,11 @@ extension Inspector {
       try cluster.requireReadable(BGPPeer.resource)
     }
     var plan = DrainPlan(node, services: services, endpoints: endpoints, in: cluster)
+    if checksNextNodes, !plan.rows.isEmpty {
+      let readiness = try await queryReadiness(in: cluster, except: node)
+      plan = DrainPlan(
+        node, services: services, endpoints: endpoints, in: cluster, readiness: readiness)
+    }
     if cluster.hasConnectionHandover {
       plan.heldConnections = try await heldConnections(on: node, in: cluster)
     }
@@ -36,7 +42,9 @@ extension Inspector {
     let deadline = time.now.advanced(by: timeout)
     while true {
       do {
-        let plan = try await drainPlan(for: node)
+        // The last plan is shown if addresses remain.
+        let isLast = time.now >= deadline
+        let plan = try await drainPlan(for: node, checksNextNodes: isLast)
         switch plan.heldConnections {
         case .notCounted:
           throw InspectionError(
@@ -44,7 +52,7 @@ extension Inspector {
           )
         case .forbidden: return plan
         case .counted, .unknown:
-          if plan.progress == .drained || time.now >= deadline { return plan }
+          if plan.progress == .drained || isLast { return plan }
         }
       } catch let error as KubernetesError where error.isTransient && time.now < deadline {
         // Retry, because the API server may be restarting during the same maintenance window.
@@ -90,7 +98,8 @@ extension Inspector {
     }
   }
 
-  /// - Parameter node: The node to drain. Its speaker is not asked for its view, because it must count connections.
+  /// - Parameter node: The node to drain. Its speaker is asked for its view only if no other responds, because it must
+  ///   also count connections.
   private func readPlanInputs(draining node: String? = nil) async throws -> (
     ClusterSnapshot, [Service], [NamespacedName: UsableEndpoints]
   ) {
@@ -107,6 +116,10 @@ extension Inspector {
       try cluster.requireReadable(Deployment.resource, MetalLB.resource)
     }
     cluster.updateNodes(from: try await queryNodes(in: cluster, except: node).responses)
+    if cluster.reportedNodes == nil, let speaker = node.flatMap({ cluster.queryableSpeakers[$0] }) {
+      let results = try await queryClient(for: cluster).send([(speaker, [.nodes])])
+      cluster.updateNodes(from: results?.responses ?? [:])
+    }
     let ownClass = cluster.loadBalancerClass ?? ""
     let services = all.filter {
       ($0.spec?.loadBalancerClass ?? "") == ownClass || cluster.announcesDespiteOtherClass($0)

@@ -13,17 +13,18 @@ package struct PlanCommand: AsyncParsableCommand {
     abstract:
       "Preview how a configuration change, a node drain or a migration would affect Services.",
     discussion: """
-      Does not modify the cluster.
+      Changes no configuration and no workload.
 
-      Exits with 0 if the change is safe, 2 if it is disruptive, and 1 if the result cannot be determined. A change is \
-      disruptive if a Service would lose or change its address or stop being announced, or if an object would be \
-      rejected, in any order in which the objects can be applied. A drain is disruptive if no other eligible node has the interface and the subnet that an address needs.
+      Exits with 0 if the change is safe, 2 if it is disruptive, and 1 if it is not verified or an error occurs. A change \
+      is disruptive if a Service would lose or change its address, if an announcement would fail, or if an object would \
+      be rejected, in any order in which the objects can be applied.
+
+      If a change or a drain affects a working announcement, the command asks the speakers for the state of their nodes. \
+      The result is not verified if a node that would take over does not confirm its state and its interfaces, or if \
+      the effect depends on a router, as with a new BGP password or another prefix length.
 
       The plan also lists Services that would be announced with a new protocol, on a new interface or to a new BGP peer. \
-      This is disruptive only if it happens temporarily, because of the order in which the objects are applied.
-
-      --drain asks a speaker for the state of the nodes. If none responds, the plan is labeled as unverified, and the \
-      command exits with 1 if an affected advertisement names interfaces.
+      This is disruptive only if it is known to fail, or happens temporarily because of the order of the objects.
 
       If connection handover is enabled, --drain also shows how many open connections the node holds. With --wait, the \
       command exits with 0 as soon as the node announces no address and holds no connection. When the timeout expires, \
@@ -81,6 +82,11 @@ package struct PlanCommand: AsyncParsableCommand {
   )
   var migrate = false
 
+  @Flag(
+    help: "Exit with 0 if a change or a drain is not verified, unless it is known to be disruptive."
+  )
+  var allowUnverified = false
+
   @OptionGroup var cluster: ClusterOptions
 
   @Option(name: .shortAndLong, help: OutputFormat.help)
@@ -101,6 +107,9 @@ package struct PlanCommand: AsyncParsableCommand {
     guard drain == nil || filename.isEmpty && delete.isEmpty else {
       throw ValidationError("--drain cannot be used with --filename or --delete.")
     }
+    guard !migrate || !allowUnverified else {
+      throw ValidationError("--migrate cannot be used with --allow-unverified.")
+    }
     guard wait == nil || drain != nil else { throw ValidationError("--wait requires --drain.") }
     guard delete.allSatisfy({ $0.split(separator: "/").count == 2 }) else {
       throw ValidationError(
@@ -113,14 +122,18 @@ package struct PlanCommand: AsyncParsableCommand {
     if let drain { return try await showDrainPlan(of: drain) }
     let report = try await cluster.exitingOnError {
       let changes = try readChanges()
-      let client = try await cluster.makeClient("plan")
-      let namespace = try await cluster.resolveNamespace(client)
-      let state = try await ClusterState(reading: client, namespace: namespace)
-      return try PlanReport(changes, to: state, namespace: namespace)
+      return try await cluster.makeInspector(commandName: "plan").plan(changes)
     }
     let text = report.text(.standardOutput(), isWide: output == .wide)
     print(try output.render(text: text, json: report.json), terminator: "")
     if report.isDisruptive { throw ExitCode(.problemFound) }
+    if !report.isVerified { try failUnlessAllowed() }
+  }
+
+  private func failUnlessAllowed() throws {
+    guard !allowUnverified else { return }
+    writeToStandardError("The plan is not verified. To accept the risk, add --allow-unverified.")
+    throw ExitCode(.error)
   }
 
   private func showMigrationReport() async throws {
@@ -145,7 +158,7 @@ package struct PlanCommand: AsyncParsableCommand {
     print(try output.render(text: plan.text(.standardOutput()), json: plan.json), terminator: "")
     if wait != nil, plan.progress != .drained { throw ExitCode(plan.progress.exitStatus) }
     if plan.isDisruptive { throw ExitCode(.problemFound) }
-    if plan.isInconclusive { throw ExitCode(.error) }
+    if !plan.isVerified { try failUnlessAllowed() }
   }
 
   private func readChanges() throws -> [ConfigurationChange] {

@@ -32,15 +32,22 @@ extension DrainPlan {
         "When an address moves, new connections immediately use the next node. Open connections through \(node) \(outlook)."
       )
     }
-    if !isVerified, rows.contains(where: { !$0.nextNodes.isEmpty }) {
-      text += style.unverifiedPlanNote
+    for case (let doubt?, let affected) in rows.groups(by: \.doubt) {
+      let names = affected.map(\.service.description).formattedList(limit: 3)
+      text += style.paragraph(
+        "\(affected[0].fails ? "Would fail" : "Not verified"): \(names): \(doubt).")
     }
     if movesOnShutdown {
       text += style.paragraph(
         "To move addresses as soon as the node is cordoned, set spec.extensions.failover.drainOn to [Cordoned] in the MetalLB resource."
       )
     }
-    if isDisruptive {
+    if rows.contains(where: \.followsPod) {
+      text += style.paragraph(
+        "With externalTrafficPolicy Local, an address is unreachable from the eviction of its last Pod until a new Pod is ready on another eligible node. To avoid this gap, run a second replica."
+      )
+    }
+    if rows.contains(where: { $0.nextNodes.isEmpty && !$0.followsPod }) {
       text += style.paragraph(
         "Some addresses have no other eligible node. They stay on \(node) and become unreachable when it shuts down."
       )
@@ -57,15 +64,6 @@ extension DrainPlan {
   }
 }
 
-extension TerminalStyle {
-  /// The note for a plan that was made without a speaker's view of the nodes.
-  var unverifiedPlanNote: TerminalText {
-    paragraph(
-      "This plan is unverified: no speaker reported the state of the nodes, so it assumes that every eligible node has the required interfaces."
-    )
-  }
-}
-
 extension DrainPlan.Row: ReportRow {
   static let fields: [ReportField<Self>] = [
     .init(column: "NAMESPACE", key: "namespace") { .text($0.service.namespace) },
@@ -75,8 +73,13 @@ extension DrainPlan.Row: ReportRow {
     .init(column: "NEXT NODE", placeholder: "none") { .text($0.nextNodes.formattedList(limit: 3)) },
     .init(key: "nextNodes") { .list($0.nextNodes) },
     .init(column: "MOVES") {
-      .text($0.nextNodes.isEmpty ? "never" : $0.movesOnCordon ? "on cordon" : "on shutdown")
+      guard $0.nextNodes.isEmpty else {
+        return .text($0.movesOnCordon ? "on cordon" : "on shutdown")
+      }
+      return .text($0.followsPod ? "with its Pod" : "never")
     },
     .init(key: "movesOnCordon") { .bool($0.movesOnCordon) },
+    .init(key: "followsPod") { .bool($0.followsPod) },
+    .init(key: "message") { .text($0.doubt) },
   ]
 }

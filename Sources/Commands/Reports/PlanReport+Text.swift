@@ -18,7 +18,8 @@ extension PlanReport {
 
   package var json: JSONValue {
     [
-      "disruptive": .bool(isDisruptive), "changes": plan.changes.json,
+      "disruptive": .bool(isDisruptive), "verified": .bool(isVerified),
+      "changes": plan.changes.json,
       "problems": .strings(problems), "warnings": .strings(warnings),
     ]
   }

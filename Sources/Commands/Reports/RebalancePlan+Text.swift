@@ -11,7 +11,12 @@ extension RebalancePlan {
       )
     }
     guard !moves.isEmpty else { return "Addresses are already evenly distributed.\n" }
-    return TextTable(moves).text(style) + (isVerified ? "" : style.unverifiedPlanNote)
+    return TextTable(moves).text(style)
+      + (isVerified
+        ? ""
+        : style.paragraph(
+          "This plan is unverified: no speaker reported the state of the nodes, so it assumes that every eligible node has the required interfaces."
+        ))
   }
 
   package var json: JSONValue { ["moves": moves.json, "verified": .bool(isVerified)] }

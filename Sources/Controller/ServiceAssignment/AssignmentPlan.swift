@@ -15,6 +15,8 @@ package struct AssignmentPlan: Sendable, Hashable {
       case changes = "Changes"
       /// The Service would keep its address, but no node would announce it.
       case notAnnounced = "NotAnnounced"
+      /// The Service would keep its address, but it is unknown whether the announcement would keep working.
+      case notVerified = "NotVerified"
       /// The Service would keep its address, which would be announced with another protocol, interface or peer.
       case newlyAnnounced = "NewlyAnnounced"
       /// The Service is pending and would get an address.
@@ -23,7 +25,7 @@ package struct AssignmentPlan: Sendable, Hashable {
       package var isDisruptive: Bool {
         switch self {
         case .loses, .changes, .notAnnounced: true
-        case .newlyAnnounced, .gains: false
+        case .notVerified, .newlyAnnounced, .gains: false
         }
       }
     }
@@ -51,14 +53,11 @@ package struct AssignmentPlan: Sendable, Hashable {
   ///   - newLoadBalancerClass: The class that the controller would handle after the change, or `nil` if the class does
   ///     not change.
   ///   - areSpeakersDisabled: Whether other software announces the addresses, so that no announcement can be lost.
-  ///   - unannouncedReason: Called for Services whose pool has an advertisement. Returns why the Service would still
-  ///     not be announced under a configuration, or `nil` if it would be announced.
   package init(
     services: [Service], before: ConfigurationAssessment, transient: ConfigurationAssessment? = nil,
     after: ConfigurationAssessment,
     loadBalancerClass: String = "", newLoadBalancerClass: String? = nil,
-    areSpeakersDisabled: Bool = false,
-    unannouncedReason: (Service, ValidatedConfiguration) -> String? = { _, _ in nil }
+    areSpeakersDisabled: Bool = false
   ) {
     var simulation = AssignmentSimulation(services, loadBalancerClass: loadBalancerClass)
     simulation.runToConvergence(before)
@@ -83,8 +82,7 @@ package struct AssignmentPlan: Sendable, Hashable {
       guard let previous = old[name] ?? incoming[name],
         let change = Change(
           previous, service, reason: simulation.changeReasons[name] ?? "",
-          before: before.configuration, after: after.configuration,
-          unannouncedReason: unannouncedReason)
+          before: before.configuration, after: after.configuration)
       else { continue }
       changes.append(change)
     }
@@ -120,20 +118,20 @@ package struct AssignmentPlan: Sendable, Hashable {
     sortChanges()
   }
 
-  /// Adds the Services that would be announced in a new way, unless the plan already lists them.
+  /// Adds the Services that keep their addresses but whose announcement changes, unless the plan already lists them.
   ///
-  /// - Parameter describe: Returns how a Service would newly be announced, or `nil` if nothing would be new.
-  package mutating func addNewAnnouncements(
+  /// - Parameter describe: Returns the change and its reason, or `nil` if there is none.
+  package mutating func addAnnouncementChanges(
     of services: [Service], before: ValidatedConfiguration, after: ValidatedConfiguration,
-    describe: (Service) -> String?
+    describe: (Service) -> (Change.Kind, String)?
   ) {
     let listed = Set(changes.map(\.service))
     for service in services where !listed.contains(service.namespacedName) {
-      guard let reason = describe(service) else { continue }
+      guard let (kind, reason) = describe(service) else { continue }
       let addresses = service.ingressIPs
       changes.append(
         Change(
-          service: service.namespacedName, kind: .newlyAnnounced, before: addresses,
+          service: service.namespacedName, kind: kind, before: addresses,
           after: addresses,
           poolsBefore: before.poolNames(of: addresses), poolsAfter: after.poolNames(of: addresses),
           reason: reason))
@@ -189,8 +187,7 @@ extension AssignmentPlan.Change {
   /// - Parameter after: The new configuration, or `nil` if the controller would no longer handle the Service.
   fileprivate init?(
     _ old: Service, _ new: Service, reason: String, before: ValidatedConfiguration,
-    after: ValidatedConfiguration?,
-    unannouncedReason: (Service, ValidatedConfiguration) -> String? = { _, _ in nil }
+    after: ValidatedConfiguration?
   ) {
     service = old.namespacedName
     self.before = old.ingressIPs
@@ -204,18 +201,13 @@ extension AssignmentPlan.Change {
     case (false, true): kind = .loses
     case (false, false) where self.before != self.after: kind = .changes
     case (false, false):
-      guard before.hasAdvertisement(for: self.before), unannouncedReason(old, before) == nil else {
-        return nil
-      }
-      kind = .notAnnounced
-      guard let after else { return }
-      guard
-        let cause = after.hasAdvertisement(for: self.after)
-          ? unannouncedReason(new, after)
-          : poolsAfter.isEmpty
-            ? "no pool would contain it" : "no advertisement would select its pool"
+      guard before.hasAdvertisement(for: self.before),
+        after?.hasAdvertisement(for: self.after) != true
       else { return nil }
-      self.reason = cause
+      kind = .notAnnounced
+      guard after != nil else { return }
+      self.reason =
+        poolsAfter.isEmpty ? "no pool would contain it" : "no advertisement would select its pool"
     }
   }
 }
@@ -229,7 +221,7 @@ extension AssignmentPlan.Change: CustomStringConvertible {
       case .loses: "would lose its address \(old)"
       case .changes: "would change its address from \(old) to \(new)"
       case .notAnnounced: "would keep its address \(old), but no node would announce it"
-      case .newlyAnnounced: "would keep its address \(old)"
+      case .notVerified, .newlyAnnounced: "would keep its address \(old)"
       case .gains: "would be assigned the address \(new)"
       }
     return "Service \(service) \(effect)\(reason.isEmpty ? "" : ": \(reason)")"

@@ -34,7 +34,7 @@ COMMANDS = [
     "explain gateway/shop --no-probe",
     "peers router --no-probe",
     "plan --delete ipaddresspool/default --delete bgppeer/router",
-    "plan --drain second",
+    "plan --drain second --allow-unverified",
     "plan --migrate",
     "rebalance --yes",
     "convert --from-cluster",

@@ -270,7 +270,8 @@ struct ConversionInputTests {
           loadBalancer: .init(ingress: [Service.LoadBalancerIngress(ip: address)]))
         _ = try await client.updateStatus(service)
       }
-      let before = try await ClusterState(reading: client, namespace: cluster.namespace)
+      let inspector = Inspector(client: client, metalLBNamespace: cluster.namespace)
+      let before = try await inspector.readState()
 
       let input = try await ConversionInput(reading: client, namespace: cluster.namespace)
       var options = LegacyConversion.Options()
@@ -283,7 +284,7 @@ struct ConversionInputTests {
       for object in conversion.bgpAdvertisements { _ = try await client.create(object) }
       for object in conversion.l2Advertisements { _ = try await client.create(object) }
       for object in conversion.communities { _ = try await client.create(object) }
-      let both = try await ClusterState(reading: client, namespace: cluster.namespace)
+      let both = try await inspector.readState()
       // Legacy peer entries have no name, so they must be matched by content. A second BGPPeer would open a second
       // session.
       let again = try await ConversionInput(reading: client, namespace: cluster.namespace)
@@ -291,7 +292,7 @@ struct ConversionInputTests {
       #expect(again.conversion.peers == [])
       #expect(again.messages.contains { $0.mentions("192.0.2.1", "BGPPeer") })
       try await client.delete(ConfigMap.resource, "config", namespace: cluster.namespace)
-      let after = try await ClusterState(reading: client, namespace: cluster.namespace)
+      let after = try await inspector.readState()
 
       var assembler = ConfigurationAssembler()
       let steps = [before, both, after].map { assembler.assemble($0.sources) }

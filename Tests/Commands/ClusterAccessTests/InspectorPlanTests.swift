@@ -45,8 +45,7 @@ struct InspectorPlanTests {
   private func report(
     _ changes: [ConfigurationChange], _ cluster: TestCluster
   ) async throws -> PlanReport {
-    let state = try await ClusterState(reading: cluster.client, namespace: cluster.namespace)
-    return try PlanReport(changes, to: state, namespace: cluster.namespace)
+    try await Inspector(client: cluster.client, metalLBNamespace: cluster.namespace).plan(changes)
   }
 
   private func poolChange(addresses: String) throws -> ConfigurationChange {

@@ -653,9 +653,8 @@ import Timekeeping
       await #expect(throws: readError) {
         try await fixture.inspector(probes: false).rebalance { _ in false }
       }
-      await #expect(throws: KubernetesError.self) {
-        _ = try await ClusterState(
-          reading: fixture.cluster.client, namespace: fixture.cluster.namespace)
+      await #expect(throws: readError) {
+        _ = try await fixture.inspector(probes: false).plan([])
       }
     }
   }

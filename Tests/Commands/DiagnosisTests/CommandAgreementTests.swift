@@ -156,8 +156,8 @@ import Testing
     #expect(announcers(members: ["worker-1", "worker-2"]) == .observed(["worker-2"]))
     #expect(shop.explain().result == .unclear)
     #expect(
-      DrainPlan("worker-2", services: [shop.service], endpoints: [:], in: shop.snapshot)
-        .isInconclusive)
+      !DrainPlan("worker-2", services: [shop.service], endpoints: [:], in: shop.snapshot)
+        .isVerified)
   }
 
   @Test(arguments: [NodeState.Speaker.absent, .starting, .running, .restarting, .unreachable])
@@ -187,8 +187,8 @@ import Testing
       $0.speakers[1].status?.conditions?[0].lastTransitionTime = ShopCluster.now
     }
     #expect(
-      DrainPlan("worker-2", services: [shop.service], endpoints: [:], in: shop.snapshot)
-        .isInconclusive)
+      !DrainPlan("worker-2", services: [shop.service], endpoints: [:], in: shop.snapshot)
+        .isVerified)
   }
 
   @Test(arguments: MetalLBComponent.allCases)

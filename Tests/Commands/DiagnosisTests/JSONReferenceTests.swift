@@ -24,8 +24,7 @@ import Testing
       ConfigurationChange.delete(kind: "ipaddresspool", name: $0.metadata.name)
     }
     let plan = try PlanReport(
-      deletions, to: ClusterState(sources: cluster.sources, services: services),
-      namespace: ShopCluster.namespace)
+      deletions, to: ClusterState(cluster, services: services))
     var outputs: [(OutputSchema, JSONValue)] = [
       (.status, status.json(nil)),
       (.serviceExplanation, shop.explain(probes).json),

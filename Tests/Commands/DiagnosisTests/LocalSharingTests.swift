@@ -74,10 +74,10 @@ import Testing
       "apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": ["name": "gold"],
       "spec": ["addresses": ["192.0.2.0/28"], "extensions": ["localSharing": "Enabled"]],
     ])
-    var state = ClusterState(sources: ShopCluster().snapshot.sources, services: [])
-    #expect(try PlanReport([change], to: state, namespace: ShopCluster.namespace).problems == [])
-    state.speakerIdentities = shop.snapshot.speakerIdentities
-    let report = try PlanReport([change], to: state, namespace: ShopCluster.namespace)
+    var state = ClusterState(ShopCluster().snapshot, services: [])
+    #expect(try PlanReport([change], to: state).problems == [])
+    state.cluster.speakerIdentities = shop.snapshot.speakerIdentities
+    let report = try PlanReport([change], to: state)
     #expect(report.problems.count == 1 && report.problems[0].contains(reason))
   }
 }

@@ -65,7 +65,9 @@ import Testing
       }
       cluster.reportedNodes = view.response
     }
-    return DrainPlan("worker-2", services: [shop.service], endpoints: [:], in: cluster)
+    let readiness = NodeReadiness(["worker-1": .confirmed, "worker-3": .confirmed])
+    return DrainPlan(
+      "worker-2", services: [shop.service], endpoints: [:], in: cluster, readiness: readiness)
   }
 
   @Test(arguments: [false, true])
@@ -78,15 +80,27 @@ import Testing
     for other in ["worker-1", "worker-3"] {
       let plan = drainPlan(withInterfaceOn: ["worker-2", other], isBalanced: isBalanced)
       #expect(plan.rows.map(\.nextNodes) == [[other]])
-      #expect(!plan.isInconclusive && !plan.text(.plain).description.contains("unverified"))
+      #expect(plan.isVerified && !plan.text(.plain).description.contains("Not verified"))
     }
   }
 
   @Test func `A plan without the view of a speaker is labeled as unverified`() {
     let plan = drainPlan(withInterfaceOn: nil, isBalanced: false)
-    #expect(plan.text(.plain).description.contains("unverified") && plan.json["verified"] == false)
-    #expect(plan.isInconclusive)
-    #expect(!drainPlan(for: "worker-2", in: ShopCluster()).isInconclusive)
+    #expect(
+      plan.text(.plain).description.contains("Not verified") && plan.json["verified"] == false)
+    #expect(!plan.isVerified && !plan.isDisruptive)
+    #expect(drainPlan(for: "worker-1", in: ShopCluster()).isVerified)
+  }
+
+  @Test func `An address with the policy Local follows its only Pod`() {
+    let shop = ShopCluster { $0.service.spec?.externalTrafficPolicy = .local }
+    let endpoints = [
+      shop.service.namespacedName: UsableEndpoints(hasAny: true, nodes: ["worker-2"])
+    ]
+    let plan = DrainPlan(
+      "worker-2", services: [shop.service], endpoints: endpoints, in: shop.snapshot)
+    #expect(plan.isDisruptive && plan.rows.map(\.followsPod) == [true])
+    #expect(!plan.text(.plain).description.contains("never"))
   }
 
   @Test func `With Balanced placement, a plan is inconclusive if the owners cannot be read`() {
@@ -95,7 +109,7 @@ import Testing
     cluster.layer2Statuses = .forbidden
     cluster.unreadableKinds = [ServiceL2Status.resource]
     for node in shop.nodes.map(\.metadata.name) {
-      #expect(DrainPlan(node, services: [shop.service], endpoints: [:], in: cluster).isInconclusive)
+      #expect(!DrainPlan(node, services: [shop.service], endpoints: [:], in: cluster).isVerified)
     }
   }
 
@@ -154,8 +168,8 @@ import Testing
       let name = object.contains("BGPPeer") ? "router-a" : "gold"
       change = .put(try JSONValue(yaml: "{metadata: {name: \(name)}, \(object)}"))
     }
-    let state = ClusterState(sources: shop.snapshot.sources, services: [shop.service])
-    let report = try PlanReport([change], to: state, namespace: ShopCluster.namespace)
+    let state = ClusterState(shop.snapshot, services: [shop.service])
+    let report = try PlanReport([change], to: state)
     #expect(report.plan.changes.map(\.kind) == [.notAnnounced])
   }
 

@@ -147,6 +147,9 @@ extension OutputSchema {
     "plan", "The output of `metallb plan` with `--filename` or `--delete`.",
     [
       ("disruptive", .boolean, "Whether the command exits with status 2."),
+      (
+        "verified", .boolean, "Whether the effect on every working announcement could be predicted."
+      ),
       ("changes", .list(.object(addressChange)), "The affected Services."),
       ("problems", .list(.string), "The errors in the change."),
       ("warnings", .list(.string), "The likely mistakes in the change."),
@@ -156,9 +159,9 @@ extension OutputSchema {
     "plan for a drain", "The output of `metallb plan --drain`.",
     [
       ("node", .string, "The node to drain."),
-      ("disruptive", .boolean, "Whether an address has no other eligible node."),
+      ("disruptive", .boolean, "Whether an address has no other node that is eligible and works."),
       ("moves", .list(.object(drainMove)), "The Services that the node announces."),
-      ("verified", .boolean, "Whether a speaker reported the state of the nodes."),
+      ("verified", .boolean, "Whether the effect on each address of the node could be predicted."),
       (
         "heldConnections", .integer,
         "The number of open connections through the node. Requires connection handover."

@@ -181,8 +181,9 @@ extension OutputSchema {
       ("namespace", .string, "The namespace of the Service."),
       ("name", .string, "The name of the Service."),
       (
-        "change", .values(["Loses", "Changes", "NotAnnounced", "NewlyAnnounced", "Gains"]),
-        "Whether the Service loses an address, gets a different address, is no longer announced, is announced in a new way, or gains an address."
+        "change",
+        .values(["Loses", "Changes", "NotAnnounced", "NotVerified", "NewlyAnnounced", "Gains"]),
+        "Whether the Service loses an address, gets a different address, is no longer announced, may no longer be announced, is announced in a new way, or gains an address."
       ),
       ("before", .list(.string), "The current addresses."),
       ("after", .list(.string), "The addresses after the change."),
@@ -203,6 +204,11 @@ extension OutputSchema {
         "movesOnCordon", .boolean,
         "Whether the addresses move when the node is cordoned, rather than when it shuts down."
       ),
+      (
+        "followsPod", .boolean,
+        "Whether another node takes over only once it runs a Pod of the Service."
+      ),
+      ("message", .string, "The reason why the next nodes would fail or could not be verified."),
     ])
 
   static let prunedField: Self = Self(

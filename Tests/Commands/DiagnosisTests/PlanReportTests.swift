@@ -13,9 +13,9 @@ import Testing
 struct PlanReportTests {
   @Test func `The output for a changed pool and a deleted pool matches the golden files`() throws {
     let shop = ShopCluster()
-    let state = ClusterState(sources: shop.snapshot.sources, services: [shop.service])
+    let state = ClusterState(shop.snapshot, services: [shop.service])
     func text(_ change: ConfigurationChange) throws -> String {
-      try PlanReport([change], to: state, namespace: ShopCluster.namespace).text(.plain).description
+      try PlanReport([change], to: state).text(.plain).description
     }
     let pool: JSONValue = [
       "kind": "IPAddressPool", "metadata": ["name": "gold"],

@@ -1,4 +1,5 @@
 import ClusterConfiguration
+import ClusterModel
 import KubernetesAPI
 import KubernetesYAML
 import LegacyConfiguration
@@ -92,16 +93,17 @@ struct PoolReorganizationTests {
 
   /// Returns a cluster with Services in both halves of the range, and a spare pool to which they could be moved.
   private func cluster(_ pools: [Pool], _ kinds: [String] = kinds[0]) throws -> ClusterState {
+    let sources = ConfigurationSources(l2Advertisements: [ShopCluster.l2Advertisement("all")])
     var state = ClusterState(
-      sources: ConfigurationSources(l2Advertisements: [
-        L2Advertisement(metadata: ObjectMeta(name: "all", namespace: Self.namespace))
-      ]),
+      ClusterSnapshot(
+        location: MetalLBLocation(namespace: Self.namespace), sources: sources, now: ShopCluster.now
+      ),
       services: [
         service("a", host: 3), service("b", host: 4, requesting: pools.first?.name),
         service("c", host: 11), service("d", host: 12, requesting: pools.last?.name),
       ])
     for change in try changes(pools + [Pool(name: "spare", range: "198.51.100.0/24")], kinds) {
-      try state.apply(change, namespace: Self.namespace)
+      try state.apply(change)
     }
     return state
   }
@@ -112,7 +114,7 @@ struct PoolReorganizationTests {
     throws
   {
     let report = try PlanReport(
-      changes(recipe.commit, kinds), to: cluster(recipe.before, kinds), namespace: Self.namespace)
+      changes(recipe.commit, kinds), to: cluster(recipe.before, kinds))
     #expect(report.problems == [] && report.plan.changes == [])
   }
 
@@ -137,7 +139,7 @@ struct PoolReorganizationTests {
     let before = try assessAsController()
     for change in try changes(recipe.commit.sorted { $0.replaces.count > $1.replaces.count }, kinds)
     {
-      try state.apply(change, namespace: Self.namespace)
+      try state.apply(change)
       let after = try assessAsController()
       #expect(after.problems == [])
       #expect(AssignmentPlan(services: state.services, before: before, after: after).changes == [])
@@ -151,7 +153,7 @@ struct PoolReorganizationTests {
     let before = recipe.before.map { Pool(name: $0.name, range: $0.range) }
     let commit = recipe.commit.map { Pool(name: $0.name, range: $0.range) }
     let report = try PlanReport(
-      changes(commit, kinds), to: cluster(before, kinds), namespace: Self.namespace)
+      changes(commit, kinds), to: cluster(before, kinds))
     let problem = try #require(report.problems.first)
     #expect(problem.contains("is applied first, the change would be denied"))
     #expect(problem.contains("to spec.extensions.replaces"))
@@ -175,7 +177,7 @@ struct PoolReorganizationTests {
       return service
     }
     let report = try PlanReport(
-      changes([new, Pool(name: "high")]), to: state, namespace: Self.namespace)
+      changes([new, Pool(name: "high")]), to: state)
     #expect(report.plan.changes == [])
     let problem = try #require(report.problems.first)
     #expect(
@@ -206,9 +208,9 @@ struct PoolReorganizationTests {
       object("BGPPeer", "a", "myASN: 1, peerASN: 2, peerAddress: 10.0.0.1"),
       object("BGPPeer", "b", "myASN: 1, peerASN: 2, peerAddress: 10.0.0.2"),
     ] {
-      try state.apply(change, namespace: Self.namespace)
+      try state.apply(change)
     }
-    let report = try PlanReport([object(kind, "new", spec)], to: state, namespace: Self.namespace)
+    let report = try PlanReport([object(kind, "new", spec)], to: state)
     let expected = state.services.compactMap { _ in outlet.map { "it would be announced \($0)" } }
     #expect(report.plan.changes.map(\.reason) == expected)
     #expect(!report.isDisruptive)
@@ -220,7 +222,7 @@ struct PoolReorganizationTests {
       object("IPAddressPool", "default", "addresses: [203.0.113.0/28]"),
       object("BGPAdvertisement", "public", "ipAddressPools: [default]"),
     ]
-    let report = try PlanReport(commit, to: state, namespace: Self.namespace)
+    let report = try PlanReport(commit, to: state)
     #expect(report.plan.changes == [])
     let problem = try #require(report.problems.first)
     #expect(problem.hasPrefix("if BGPAdvertisement public is applied first, Service shop/a"))

@@ -75,8 +75,7 @@ import Testing
       let address = try #require(IPAddress("192.0.2.1"))
       let plan = try? PlanReport(
         shop.pools.prefix(1).map { .delete(kind: "ipaddresspool", name: $0.metadata.name) },
-        to: ClusterState(sources: cluster.sources, services: services),
-        namespace: ShopCluster.namespace)
+        to: ClusterState(cluster, services: services))
       var reports: [TerminalText] = [
         status.text(style, commands: commands),
         status.allProblemsText(style, commands: commands),

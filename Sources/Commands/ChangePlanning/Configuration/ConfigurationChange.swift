@@ -110,7 +110,7 @@ extension ConfigurationSources {
     }
   }
 
-  private static let changeableKinds: [any AnyConfigurationKind] =
+  static let changeableKinds: [any AnyConfigurationKind] =
     currentKinds + [
       ConfigurationKind(\.addressPools), ConfigurationKind(\.namespaces),
       ConfigurationKind(\.configMaps),

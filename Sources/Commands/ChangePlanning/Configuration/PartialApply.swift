@@ -13,9 +13,7 @@ struct PartialApply {
   ///
   /// A conflict involves at most three objects. Of those, either one has been changed or one has not, so these states
   /// contain every conflict that any order can cause.
-  static func states(
-    of changes: [ConfigurationChange], from state: ClusterState, namespace: String
-  ) -> [Self] {
+  static func states(of changes: [ConfigurationChange], from state: ClusterState) -> [Self] {
     guard changes.count > 1 else { return [] }
     let first = changes.map { (order: "\($0.summary) first", applied: [$0]) }
     let last = changes.map { change in
@@ -25,7 +23,7 @@ struct PartialApply {
       var state = state
       // All changes have been applied once without an error. Here, only the deletion of an object that another change
       // creates can fail.
-      for change in applied { try? state.apply(change, namespace: namespace) }
+      for change in applied { try? state.apply(change) }
       return Self(
         order: order, sources: state.sources, isValidated: !applied.allSatisfy(\.isDeletion))
     }

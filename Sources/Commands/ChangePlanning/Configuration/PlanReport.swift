@@ -1,3 +1,4 @@
+import Announcement
 import ClusterConfiguration
 import ClusterModel
 import KubernetesAPI
@@ -12,13 +13,15 @@ package struct PlanReport: Sendable {
   package var problems: [String]
   package var warnings: [String]
 
-  /// - Parameter namespace: MetalLB's namespace.
+  /// Whether the result can change once the speakers have been queried.
+  package private(set) var dependsOnSpeakers = false
+
   /// - Throws: ``ConfigurationChangeError`` for a change that cannot be planned.
-  package init(
-    _ changes: [ConfigurationChange], to state: ClusterState, namespace: String
-  ) throws(ConfigurationChangeError) {
+  package init(_ changes: [ConfigurationChange], to state: ClusterState)
+    throws(ConfigurationChangeError)
+  {
     var after = state
-    for change in changes { try after.apply(change, namespace: namespace) }
+    for change in changes { try after.apply(change) }
     // Assemble the current configuration first to mimic a running controller. When an object becomes invalid, the
     // controller keeps using its last valid version.
     var assembler = ConfigurationAssembler()
@@ -27,22 +30,20 @@ package struct PlanReport: Sendable {
     plan = AssignmentPlan(
       services: state.services, before: old, after: new,
       loadBalancerClass: state.loadBalancerClass, newLoadBalancerClass: after.loadBalancerClass,
-      areSpeakersDisabled: state.sources.areSpeakersDisabled
-    ) { service, configuration in
-      configuration.unannouncedReason(
-        for: service, nodes: state.sources.nodes, canReadPeers: state.sources.bgpPeers != nil)
-    }
+      areSpeakersDisabled: state.sources.areSpeakersDisabled)
     problems = new.problems.filter { !old.problems.contains($0) }.map(\.description)
     warnings = new.warnings.filter { !old.warnings.contains($0) }.map(\.description)
-    plan.addNewAnnouncements(
+    if !state.sources.areSpeakersDisabled { addLostAnnouncements(from: state, old, to: after, new) }
+    plan.addAnnouncementChanges(
       of: state.services, before: old.configuration, after: new.configuration
     ) { service in
       after.outlets(of: service, in: new.configuration)
         .subtracting(state.outlets(of: service, in: old.configuration)).summary
+        .map { (.newlyAnnounced, $0) }
     }
-    if let denial = state.speakerIdentities.localSharingDenial {
+    if let denial = state.cluster.speakerIdentities.localSharingDenial {
       problems += after.sources.poolsEnablingLocalSharing(since: state.sources)
-        .map { "IPAddressPool \(namespace)/\($0): \(denial)" }
+        .map { "IPAddressPool \(state.cluster.location.namespace)/\($0): \(denial)" }
     }
     guard problems.isEmpty else { return }
     let profiles = Set(after.sources.bfdProfiles.map(\.metadata.name))
@@ -50,8 +51,67 @@ package struct PlanReport: Sendable {
       .compactMap {
         ConfigurationAdmission.denial(deletingBFDProfile: $0, peers: state.sources.knownPeers)
       }
-    let partial = PartialApply.states(of: changes, from: state, namespace: namespace)
+    let partial = PartialApply.states(of: changes, from: state)
     problems += orderProblems(in: partial, from: state, old: old, new: new)
+  }
+
+  /// Adds the Services that keep their addresses, but whose announcement would fail or cannot be verified.
+  private mutating func addLostAnnouncements(
+    from state: ClusterState, _ old: ConfigurationAssessment, to after: ClusterState,
+    _ new: ConfigurationAssessment
+  ) {
+    let current = state.side(with: old)
+    var next = after.side(with: new)
+    next.view.apply(changeFrom: state.cluster.metalLB, to: after.cluster.metalLB)
+    let unpredictableFields =
+      after.cluster.metalLB.map {
+        ($0.spec ?? .init()).unpredictableChanges(from: state.cluster.metalLB?.spec ?? .init())
+      } ?? []
+    let forecast = AnnouncementForecast(
+      from: current, to: next, endpoints: state.endpoints, readiness: state.readiness)
+    var changes: [NamespacedName: (AssignmentPlan.Change.Kind, String)] = [:]
+    var lostPeers: Set<String> = []
+    for service in state.services where state.handles(service, in: old.configuration) {
+      let layer2 = forecast.layer2Outcome(of: service)
+      let bgp = forecast.bgpOutcome(of: service)
+      lostPeers.formUnion(bgp.lostPeers)
+      let isAnnounced = layer2 != .unused || bgp.outcome != .unused
+      let name = service.namespacedName
+      let wasSelected = state.outlets(of: service, in: old.configuration).summary != nil
+      let isSelected = after.outlets(of: service, in: new.configuration).summary != nil
+      switch [layer2, bgp.outcome].worst {
+      case .broken(let reason): changes[name] = (.notAnnounced, reason)
+      case .unverified(let reason): changes[name] = (.notVerified, reason)
+      case _ where wasSelected && !isSelected:
+        changes[name] = (.notAnnounced, "no advertisement would select the Service")
+      case .ended:
+        let way = layer2 == .ended ? "in layer 2 mode" : "over BGP"
+        changes[name] = (
+          .notVerified, "it would no longer be announced \(way), which its clients may need"
+        )
+      case .safe, .unused:
+        guard isAnnounced, !unpredictableFields.isEmpty else { break }
+        let fields = unpredictableFields.formattedList()
+        changes[name] = (.notVerified, "the effect of changing \(fields) cannot be predicted")
+      }
+    }
+    plan.addAnnouncementChanges(
+      of: state.services, before: old.configuration, after: new.configuration
+    ) { changes[$0.namespacedName] }
+    // Even an addition can send traffic to a node that is known to be faulty.
+    let addresses = state.services.flatMap(\.ingressIPs).compactMap { IPAddress($0) }
+    let keepsAdvertisements = addresses.allSatisfy { address in
+      let pools = [old, new].map { $0.configuration.pool(containing: address) }
+      return pools[0]?.l2Advertisements == pools[1]?.l2Advertisements
+        && pools[0]?.bgpAdvertisements == pools[1]?.bgpAdvertisements
+    }
+    let keepsSessions =
+      current.view.members == next.view.members
+      && old.configuration.peers == new.configuration.peers
+    dependsOnSpeakers = !changes.isEmpty || !keepsAdvertisements || !keepsSessions
+    warnings += lostPeers.sorted().map {
+      "BGPPeer \($0) would lose routes that other peers keep"
+    }
   }
 
   /// Returns the denials, changes of address and announcements that occur only in a certain order of the objects.
@@ -94,40 +154,6 @@ package struct PlanReport: Sendable {
   /// Whether the user should review the plan before making the change.
   package var isDisruptive: Bool { plan.isDisruptive || !problems.isEmpty }
 
-}
-
-extension ValidatedConfiguration {
-  /// Explains why the pool's advertisements would not announce the Service. Returns nil if the Service would be
-  /// announced.
-  ///
-  /// - Parameters:
-  ///   - nodes: The labels of each node, or nil if they are unknown.
-  ///   - canReadPeers: Whether the BGPPeers could be read.
-  fileprivate func unannouncedReason(
-    for service: Service, nodes: [[String: String]]?, canReadPeers: Bool
-  ) -> String? {
-    let addresses = service.ingressIPs.compactMap { IPAddress($0) }
-    guard let pool = addresses.compactMap({ self.pool(containing: $0) }).first else { return nil }
-    func anyNodeMatches(_ isSelected: ([String: String]) -> Bool) -> Bool {
-      guard let nodes, !nodes.isEmpty else { return true }
-      return nodes.contains(where: isSelected)
-    }
-    let layer2 = pool.l2Advertisements(selecting: service)
-    let bgp = pool.bgpAdvertisements(selecting: service)
-    guard !layer2.isEmpty || !bgp.isEmpty else {
-      return "no advertisement would select the Service"
-    }
-    if layer2.contains(where: { anyNodeMatches($0.selectsNode(labels:)) }) { return nil }
-    let routed = bgp.filter { anyNodeMatches($0.selectsNode(labels:)) }
-    guard !routed.isEmpty else { return "its advertisements would not select any node" }
-    let reachesPeer = routed.contains { advertisement in
-      peers.contains { peer in
-        advertisement.selectsPeer(peer.name)
-          && anyNodeMatches {
-            advertisement.selectsNode(labels: $0) && peer.selectsNode(labels: $0)
-          }
-      }
-    }
-    return reachesPeer || !canReadPeers ? nil : "no node would advertise it to a BGP peer"
-  }
+  /// Whether the effect on every working announcement could be predicted.
+  package var isVerified: Bool { !plan.changes.contains { $0.kind == .notVerified } }
 }

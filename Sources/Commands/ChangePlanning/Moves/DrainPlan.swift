@@ -17,6 +17,20 @@ package struct DrainPlan: Sendable {
     package var nextNodes: [String]
     /// Whether the addresses move as soon as the node is cordoned, instead of when its Pods terminate.
     package var movesOnCordon: Bool
+    /// Whether no other node can take over only because none has a Pod of the Service.
+    package var followsPod = false
+    var outcome = AnnouncementForecast.Outcome.safe
+
+    /// Whether the next nodes are known to be unable to serve the addresses.
+    package var fails: Bool { outcome.isBroken }
+
+    /// The reason why the next nodes would fail or could not be verified, or nil if there is none.
+    package var doubt: String? {
+      switch outcome {
+      case .broken(let reason), .unverified(let reason): reason
+      case .unused, .safe, .ended: nil
+      }
+    }
   }
 
   /// Whether a node can be shut down without breaking connections.
@@ -36,32 +50,32 @@ package struct DrainPlan: Sendable {
   package var heldConnections = HeldConnections.notCounted
   /// The addresses that the node announces, sorted by Service name.
   package private(set) var rows: [Row] = []
-  /// Whether the plan is based on a speaker's view of the nodes.
-  package private(set) var isVerified: Bool
-  /// Whether an address can move only to nodes with certain interfaces, and the nodes' interfaces are unknown.
-  private var dependsOnUnknownInterfaces = false
   /// The Services that the node may or may not announce.
   package private(set) var undeterminedServices: Set<NamespacedName> = []
 
-  /// Whether the drain may be disruptive although no row shows that.
-  package var isInconclusive: Bool { dependsOnUnknownInterfaces || !undeterminedServices.isEmpty }
+  /// Whether all addresses of the node are known, and the effect on each of them could be predicted.
+  package var isVerified: Bool {
+    undeterminedServices.isEmpty && rows.allSatisfy { $0.doubt == nil || $0.fails }
+  }
 
   /// - Parameters:
   ///   - services: All LoadBalancer Services.
   ///   - endpoints: The endpoints, keyed by Service. Omits Services whose endpoints are not known.
   package init(
     _ node: String, services: [Service], endpoints: [NamespacedName: UsableEndpoints],
-    in cluster: ClusterSnapshot
+    in cluster: ClusterSnapshot, readiness: NodeReadiness = NodeReadiness()
   ) {
     self.node = node
-    isVerified = cluster.reportedNodes != nil
     let current = cluster.view
     let movesOnCordon = current.drainOn(of: node).contains(.cordoned)
     var view = current
     view.members.remove(node)
     let before = cluster.recordedOwners(of: services, endpoints: endpoints, in: current)
     let after = cluster.recordedOwners(of: services, endpoints: endpoints, in: view)
-    let model = AnnouncementModel(cluster)
+    let forecast = AnnouncementForecast(
+      from: .init(cluster: cluster, view: current), to: .init(cluster: cluster, view: view),
+      endpoints: endpoints, readiness: readiness)
+    let model = forecast.model
     // A node keeps its addresses while its speaker restarts, although no current status object shows that.
     let isRestarting = model.health[node] != .up && cluster.restartingSpeakerNodes.contains(node)
     let suspectedNodes = cluster.suspectedNodes
@@ -83,18 +97,26 @@ package struct DrainPlan: Sendable {
         if announcers == .unknown, mayAnnounce { undeterminedServices.insert(name) }
         return announcers.names
       }
+      func addRow(_ addresses: [IPAddress], _ way: AnnouncementProtocol, nextNodes: [String]) {
+        var row = Row(
+          service: name, addresses: addresses, announcementProtocol: way, nextNodes: nextNodes,
+          movesOnCordon: movesOnCordon)
+        if !nextNodes.isEmpty {
+          row.outcome =
+            switch way {
+            case .layer2: forecast.layer2Outcome(of: service, successors: nextNodes)
+            case .bgp: forecast.bgpOutcome(of: service).outcome
+            }
+        } else if cluster.candidates(for: service, endpoints: endpoints[name], in: view).isEmpty {
+          row.followsPod = !cluster.candidates(for: service, endpoints: nil, in: view).isEmpty
+        }
+        rows.append(row)
+      }
       func addLayer2Row(_ addresses: [IPAddress], successor: String?) {
         // The election prefers any node to none, even one that cannot reach the clients.
         let successor =
           cluster.layer2Policy.canReplace(node, for: snapshot, cluster: view) ? successor : nil
-        if successor != nil, !isVerified, layer2.contains(where: { !$0.interfaces.isEmpty }) {
-          dependsOnUnknownInterfaces = true
-        }
-        rows.append(
-          Row(
-            service: name, addresses: addresses, announcementProtocol: .layer2,
-            nextNodes: successor.map { [$0] } ?? [],
-            movesOnCordon: movesOnCordon))
+        addRow(addresses, .layer2, nextNodes: successor.map { [$0] } ?? [])
       }
       let owners = layer2.isEmpty ? [] : announcers(.layer2)
       let isOwner = owners.contains(node)
@@ -126,21 +148,16 @@ package struct DrainPlan: Sendable {
         next = Set(BGPEligibility(of: service, endpoints[name], in: cluster, view).peersByNode.keys)
           .subtracting(suspectedNodes)
       }
-      rows.append(
-        Row(
-          service: name, addresses: eligible.addresses, announcementProtocol: .bgp,
-          nextNodes: next.sorted(),
-          movesOnCordon: movesOnCordon))
+      addRow(eligible.addresses, .bgp, nextNodes: next.sorted())
     }
   }
 
-  /// Whether the drain leaves an address without a node.
-  package var isDisruptive: Bool { rows.contains { $0.nextNodes.isEmpty } }
+  /// Whether the drain leaves an address without a working node, for some time or for good.
+  package var isDisruptive: Bool { rows.contains { $0.nextNodes.isEmpty || $0.fails } }
 
   package var progress: Progress {
     if isDisruptive { return .blocked }
     guard let count = heldConnections.count, undeterminedServices.isEmpty else { return .unknown }
     return rows.isEmpty && count == 0 ? .drained : .draining
   }
-
 }
