@@ -159,14 +159,20 @@ package struct Inspector: Sendable {
       }
       throw InspectionError(try await notFoundMessage(for: name))
     }
-    if cluster.usesLocalSharing(service) {
-      let all = try await reader.loadBalancerServices(fallbackNamespace: name.namespace).services
+    var address = AddressChecker(service, in: cluster, otherServices: nil)
+    // Other Services may have the same address, or be waiting for an address of the same pool.
+    var loadBalancers: [Service]?
+    if !address.addresses.isEmpty || cluster.usesLocalSharing(service) {
+      loadBalancers = try await reader.loadBalancerServices(fallbackNamespace: name.namespace)
+        .services.partialValue
+    }
+    if let loadBalancers, cluster.usesLocalSharing(service) {
       try await reader.rankSharedAddresses(
-        of: all.items.filter { $0.ingressIPs.contains(where: service.ingressIPs.contains) },
+        of: loadBalancers.filter { $0.ingressIPs.contains(where: service.ingressIPs.contains) },
         in: &cluster)
     }
     var objects = try await reader.objects(of: service, in: cluster)
-    var address = AddressChecker(service, in: cluster, otherServices: nil)
+    objects.otherServices = loadBalancers
     let sharesHostRules =
       cluster.metalLB?.spec?.extensions?.icmpReplies == .enabled
       && ServiceInfo(service).hasSharingAnnotation

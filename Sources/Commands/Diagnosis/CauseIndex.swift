@@ -9,7 +9,7 @@ struct CauseIndex {
     .componentNotReady: [.imageNotPulled],
     .webhookUnavailable: [.imageNotPulled, .componentNotReady, .incompleteInstallation],
     .webhookUnreachable: [.componentNotReady, .incompleteInstallation],
-    .noPool: [.imageNotPulled, .componentNotReady],
+    .noPool: [.imageNotPulled, .componentNotReady, .objectRejected],
     .controllerUnresponsive: [
       .imageNotPulled, .componentNotReady, .componentUpdating, .serviceAccountRecreated,
       .unknownAnnotation,

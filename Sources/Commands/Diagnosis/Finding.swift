@@ -43,7 +43,7 @@ package struct Finding: Sendable, Hashable {
   /// What has to work before the finding is a problem of its own.
   var dependsOn: [FindingSubject]
 
-  /// The step at which `explain` shows the finding, or nil if it does not.
+  /// The step at which `explain` shows the finding. If nil, it follows from the subject.
   package var step: Step?
   /// The name of the BGPPeer that the step applies to.
   package var peer: String?
@@ -88,9 +88,16 @@ package struct Finding: Sendable, Hashable {
   }
 
   /// Whether the finding suggests, but does not prove, that the Service is broken.
-  var isInconclusive: Bool { state == .warning && headline != nil }
+  package var isInconclusive: Bool { state == .warning && headline != nil }
   /// Whether the finding keeps a Service from being reported as working.
   package var affectsResult: Bool { state == .failed || isInconclusive }
+  /// Returns whether the finding is about the pool or affects it.
+  package func concerns(pool name: String) -> Bool {
+    subject.isPool(name) || affects.contains { $0.isPool(name) }
+  }
+
+  /// Whether the finding may be the reason why a pool is missing.
+  package var concernsMissingPool: Bool { affects.contains(.allPools) }
   /// The affected nodes.
   package var nodes: [String] { affects.compactMap(\.node).groups(by: \.self).map(\.cause) }
 }

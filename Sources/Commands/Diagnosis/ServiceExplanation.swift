@@ -15,7 +15,7 @@ package import NetworkAddresses
 /// if a speaker that the Service depends on does not work.
 /// A failed check ends the chain, with two exceptions: the advertisements are checked even without endpoints, and
 /// connections from this machine are reported whenever they were tried. All checks use the rules of the controller and
-/// the speakers.
+/// the speakers. The findings of ``ClusterRules`` that concern the Service are inserted at the matching step.
 package struct ServiceExplanation: Sendable {
   package var service: NamespacedName
   package var addresses: [IPAddress]
@@ -28,6 +28,8 @@ package struct ServiceExplanation: Sendable {
   package var sessions: [SessionReport.Session] = []
   /// Whether the speakers may still be converging. If so, the problem may be gone on the next check.
   package var isConverging = false
+  /// The ports that the failure is limited to, such as `80/UDP`. Empty if it may affect all ports.
+  package var failedPorts: [String] = []
   package var result = InspectionResult.unclear
 
   /// - Parameter address: The Service's address checker. If nil, a new checker is created.
@@ -47,6 +49,10 @@ package struct ServiceExplanation: Sendable {
     nodeOutcomes = checker.nodeOutcomes
     sessions = checker.sessions
     isConverging = checker.isConverging
+    let failures = checks.filter { $0.state == .failed }
+    if !failures.isEmpty, failures.allSatisfy({ $0.step == .ports }) {
+      failedPorts = checker.portsWithoutTarget
+    }
     result = verdict(expectsConnection: probeReport.isEnabled && !service.tcpPorts.isEmpty)
   }
 
@@ -63,7 +69,9 @@ package struct ServiceExplanation: Sendable {
   /// Adds checks at the start of the chain. If any of them failed, the result becomes `broken`.
   package mutating func prependChecks(_ first: [Finding]) {
     checks = first + checks
-    if first.contains(where: { $0.state == .failed }) { result = .broken }
+    guard first.contains(where: { $0.state == .failed }) else { return }
+    result = .broken
+    failedPorts = []
   }
 
   /// Whether a network probe detected the failure.

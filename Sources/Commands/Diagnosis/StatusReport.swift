@@ -78,7 +78,7 @@ package struct StatusReport: Sendable {
     self.readIssues = readIssues
     let timeouts = queryFailures.filter { $0.value == .timedOut }
     unresponsiveNodes = cluster.liveSpeakerNodes.intersection(timeouts.keys).sorted()
-    pools = cluster.configuration.pools.map { poolRow(for: $0) }
+    pools = cluster.configuration.pools.map { Pool($0, in: cluster, inventory: inventory) }
     let sessions = SessionReport(cluster, responses: responses, queryFailures: timeouts)
     if !cluster.areSpeakersDisabled {
       nodes = nodeRows(sessions: sessions, responses: responses, plan: plan)
@@ -95,7 +95,7 @@ package struct StatusReport: Sendable {
     }
   }
 
-  /// The verdict, which is unclear if objects are unreadable or Pods are being replaced.
+  /// The verdict, which is unclear if objects are unreadable, a report is missing or Pods are being replaced.
   package var result: InspectionResult {
     if problems.contains(where: { $0.state == .failed }) { return .broken }
     guard let inventory, !inventory.isPartial, inventory.count(.unknown) == 0, cluster.canReadPools,
@@ -107,7 +107,9 @@ package struct StatusReport: Sendable {
         BGPPeer.resource, ConfigurationState.resource, MetalLB.resource),
       readIssues.undecodableObjects.isEmpty
     else { return .unclear }
-    guard unresponsiveNodes.isEmpty, !isUpdating else { return .unclear }
+    guard unresponsiveNodes.isEmpty, !isUpdating, !problems.contains(where: \.isInconclusive) else {
+      return .unclear
+    }
     let hasUnknownSessions = nodes.contains { $0.establishedSessionCount == nil }
     return hasUnknownSessions || mayLackRoute ? .looksHealthy : .works
   }
@@ -152,14 +154,6 @@ package struct StatusReport: Sendable {
       ], affects: [.node(busiest.name)])
   }
 
-  private func poolRow(for pool: ConfiguredPool) -> Pool {
-    let usage = PoolUsage(ofPool: pool.name, in: cluster, inventory: inventory)
-    return Pool(
-      name: pool.name, addresses: pool.ranges.map(\.notation), assignedCount: usage.assignedCount,
-      availableCount: usage.availableCount, isSingleAddress: usage.isSingleAddress,
-      advertisedProtocols: pool.advertisedProtocols.map(\.rawValue))
-  }
-
   private func nodeRows(
     sessions report: SessionReport, responses: [String: SpeakerResponse], plan: RebalancePlan?
   ) -> [Node] {
@@ -189,5 +183,15 @@ package struct StatusReport: Sendable {
       }
       return row
     }
+  }
+}
+
+extension StatusReport.Pool {
+  init(_ pool: ConfiguredPool, in cluster: ClusterSnapshot, inventory: ServiceInventory?) {
+    let usage = PoolUsage(ofPool: pool.name, in: cluster, inventory: inventory)
+    self.init(
+      name: pool.name, addresses: pool.ranges.map(\.notation), assignedCount: usage.assignedCount,
+      availableCount: usage.availableCount, isSingleAddress: usage.isSingleAddress,
+      advertisedProtocols: pool.advertisedProtocols.map(\.rawValue))
   }
 }

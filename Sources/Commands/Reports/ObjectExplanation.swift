@@ -25,7 +25,12 @@ extension StatusReport {
     }
     let pool = cluster.configuration.pool(containing: address)?.name
     let canReadAll = inventory?.isPartial == false
-    let result: InspectionResult = cluster.canReadPools && canReadAll ? .looksHealthy : .unclear
+    let related = problems.filter { problem in
+      guard let pool else { return problem.concernsMissingPool && cluster.canReadPools }
+      return problem.subject.isPool(pool) || problem.subject == .address("\(address)")
+    }
+    var result: InspectionResult = cluster.canReadPools && canReadAll ? .looksHealthy : .unclear
+    if related.contains(where: { $0.state == .failed }) { result = .broken }
     let scope = canReadAll ? "" : " that could be read"
     let origin =
       pool.map { " It belongs to pool \($0)." }
@@ -40,11 +45,13 @@ extension StatusReport {
         "\nIt is retained for the deleted Service \(entry.service) for another \(entry.until.duration(since: cluster.now).ageText). To release it, run:\n  \(release)"
     }
     json["result"] = .string(result.rawValue)
+    if !related.isEmpty { json["problems"] = related.json }
     json["pool"] = pool.map { .string($0) }
     if !retained.isEmpty { json["retainedFor"] = .strings(retained.map { "\($0.service)" }) }
-    return ObjectExplanation(
-      result: result, text: "\(text)\n\(readIssues.text(commands: commands, style: style))",
-      json: .object(json))
+    text += "\n"
+    for problem in related { text += "\(problem.message)\n\(problem.advice.text(style))" }
+    text += readIssues.text(commands: commands, style: style)
+    return ObjectExplanation(result: result, text: text, json: .object(json))
   }
 
   /// Explains why a component that the object needs is not running, or returns nil if there is no such cause.
@@ -72,7 +79,12 @@ extension StatusReport {
     if let explanation = unmetPrerequisite(of: .controller, subject: subject, style, commands) {
       return explanation
     }
-    let related = problems.filter { $0.subject.isPool(name) }
+    let related = problems.filter { problem in
+      guard case .address(let text) = problem.subject, let address = IPAddress(text) else {
+        return problem.concerns(pool: name)
+      }
+      return cluster.configuration.pool(containing: address)?.name == name
+    }
     let rejections = related.filter { $0.reason == .objectRejected }
     guard let pool = pools.first(where: { $0.name == name }) else {
       guard !rejections.isEmpty else {
@@ -108,7 +120,8 @@ extension StatusReport {
         "advertisements", L2Advertisement.resource, BGPAdvertisement.resource)
       text = "Pool \(name) \(usage); \(reason)\n\n"
     }
-    if !canReadServices, result == .looksHealthy { result = .unclear }
+    let isKnown = canReadServices && !related.contains(where: \.isInconclusive)
+    if !isKnown, result == .looksHealthy { result = .unclear }
     if related.contains(where: { $0.state == .failed }) { result = .broken }
     text += self.text(.pools, name: name, namespace: nil, isWide: false, style: style)
     let waiting = (inventory?.rows ?? []).filter { $0.state == .waiting }.map { "\($0.name)" }
@@ -135,7 +148,7 @@ extension StatusReport {
     }
     let rows = (inventory?.rows ?? []).filter { $0.owners.contains(name) }
     let reasons = restrictions(of: node)
-    let related = problems.filter { $0.nodes.contains(name) }
+    let related = problems.filter { $0.nodes.contains(name) || $0.subject == .node(name) }
     var text: TerminalText =
       "Node \(name) announces \(rows.count.counted("Service"))\(canReadServices ? "" : " (some objects could not be read)")"
     text += rows.isEmpty ? "" : ": \(rows.map { "\($0.name)" }.formattedList(limit: 10))"

@@ -47,14 +47,19 @@ extension ServiceExplanation {
     switch result {
     case .works: return "\(subject) is working"
     case .looksHealthy:
+      if let port = checks.first(where: { $0.step == .ports }) {
+        return "\(subject) \(style.warning("may be misconfigured")): \(port.message)"
+      }
       let gap = checks.first { $0.reason == .notProbed }?.message ?? "connectivity was not verified"
       return "\(subject) looks correct, but \(gap)"
     case .unclear:
       return "\(subject) \(style.warning("could not be verified"))"
         + (cause?.headline.map { ": \($0)" } ?? "")
     case .broken:
+      let noun = failedPorts.count == 1 ? "port" : "ports"
+      let scope = failedPorts.isEmpty ? "" : " on \(noun) \(failedPorts.formattedList(limit: 4))"
       return
-        "Service \(service) is \(style.error("not working")): \(cause?.headline ?? cause?.message ?? "")"
+        "Service \(service) is \(style.error("not working"))\(scope): \(cause?.headline ?? cause?.message ?? "")"
     }
   }
 

@@ -88,6 +88,8 @@ extension StatusReport {
           "no response from the speaker on \(unresponsiveNodes.formattedList())"
         } else if isUpdating {
           "some Pods are starting or stopping"
+        } else if let headline = problems.first(where: \.isInconclusive)?.headline {
+          headline
         } else if cluster.failedKinds.isEmpty || !readIssues.undecodableObjects.isEmpty {
           "some resources could not be read"
         } else {

@@ -111,6 +111,21 @@ import Timekeeping
     }
   }
 
+  @Test func `explain finds another Service with the same address`() async throws {
+    try await withFixture { fixture in
+      let client = fixture.cluster.client
+      var spec = Service.Spec(type: "LoadBalancer")
+      spec.ports = [Service.Port(port: 80)]
+      let metadata = ObjectMeta(name: "copy", namespace: fixture.cluster.namespace)
+      var copy = try await client.create(Service(metadata: metadata, spec: spec))
+      copy.status = Service.Status(
+        loadBalancer: .init(ingress: [Service.LoadBalancerIngress(ip: "192.0.2.3")]))
+      _ = try await client.updateStatus(copy)
+      let explanation = try await fixture.inspector(probes: false).explain(fixture.serviceName)
+      #expect(explanation.service.cause?.reason == .duplicateAddress)
+    }
+  }
+
   /// - Parameter omitsStatusCRDs: Whether the installation predates the speakers' status objects.
   private func withFixture(
     omitsStatusCRDs: Bool = false, _ body: (Fixture) async throws -> Void

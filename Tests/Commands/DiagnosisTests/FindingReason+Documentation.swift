@@ -25,7 +25,8 @@ extension FindingReason {
     case .noPodSelected: "The selector of the Service matches no Pod."
     case .noReadyEndpoints: "The Service has no ready endpoints."
     case .endpointWithoutNode: "With the `Local` traffic policy, an endpoint has no `nodeName`."
-    case .noTargetPort: "No endpoint exposes a port of the Service."
+    case .noTargetPort:
+      "No endpoint exposes a port of the Service, or no container declares its target."
     case .unevenTraffic: "External traffic reaches only some of the Pods."
     case .notAdvertised: "No advertisement selects the pool."
     case .announcedExternally: "Other software is expected to announce the address."

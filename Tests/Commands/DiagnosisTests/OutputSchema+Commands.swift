@@ -113,7 +113,10 @@ extension OutputSchema {
     [
       ("addresses", .list(.string), "The address."),
       ("result", .values(of: InspectionResult.self), "The [result](#results)."),
-      ("problems", .list(.object(problem)), "The reason why the controller is not running."),
+      (
+        "problems", .list(.object(problem)),
+        "The problems of the address, its pool or the controller."
+      ),
       ("pool", .string, "The pool that contains the address."),
       ("retainedFor", .list(.string), "The deleted Services for which the address is retained."),
     ])

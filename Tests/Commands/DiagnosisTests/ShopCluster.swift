@@ -286,7 +286,7 @@ struct ShopCluster {
     return snapshot
   }
 
-  private var layer2Statuses: [ServiceL2Status]? {
+  var layer2Statuses: [ServiceL2Status]? {
     layer2Owners?.map { owner in
       ServiceL2Status(
         metadata: ObjectMeta(

@@ -1,6 +1,7 @@
 import Announcement
 import ClusterConfiguration
 import ClusterModel
+import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
@@ -38,18 +39,45 @@ extension ClusterRules {
   func addingUnannouncedServices(to findings: [Finding]) -> [Finding] {
     let index = CauseIndex(findings)
     let liveNodes = cluster.liveSpeakerNodes
-    var findings = findings
-    for (cause, rows) in unannouncedRows.groups(by: {
+    let unreported = unannouncedRows.filter(lacksOnlyRouteReport)
+    var findings = findings + unreportedRouteProblems(of: unreported)
+    for (cause, rows) in unannouncedRows.filter({ !lacksOnlyRouteReport($0) }).groups(by: {
       index.cause(of: unannouncedProblem(of: [$0], liveNodes: liveNodes))
     }) {
       if let cause {
         findings[cause].message += "; as a result, no node is announcing \(rows.subject)"
+        findings[cause].affects += rows.compactMap(\.pool).map { .pool($0) }
       }
       findings += rows.groups(by: reason(for:)).map {
         unannouncedProblem(of: $0.members, liveNodes: liveNodes)
       }
     }
     return findings
+  }
+
+  /// Returns whether only BGP announces the Service, and one of its sessions may carry the route.
+  private func lacksOnlyRouteReport(_ row: ServiceInventory.Row) -> Bool {
+    guard let pool = row.configuredPool, row.unannouncedReason == nil,
+      pool.l2Advertisements(selecting: row.service).isEmpty
+    else { return false }
+    let advertisements = pool.bgpAdvertisements(selecting: row.service)
+    return sessions.contains { session in
+      let mayWork = session.isEstablished || session.reportedState == nil
+      return mayWork && session.lastError == nil && row.candidates.contains(session.node)
+        && advertisements.contains { $0.selectsPeer(session.peer) }
+        && row.addresses.contains { session.settings.families.contains($0.family) }
+    }
+  }
+
+  private func unreportedRouteProblems(of rows: [ServiceInventory.Row]) -> [Finding] {
+    guard let first = rows.first else { return [] }
+    var finding = Finding(
+      .warning, .sessionUnknown, .service(first.name),
+      "no node reports advertising a route for \(rows.subject)",
+      advice: [.nextStep("check the routes of the sessions", command: commands.metallb("peers"))],
+      affects: rows.map { .service($0.name) } + rows.compactMap(\.pool).map { .pool($0) })
+    finding.headline = "no node reports advertising a route"
+    return [finding]
   }
 
   /// - Parameter rows: Services that are unannounced for the same reason.
@@ -65,6 +93,7 @@ extension ClusterRules {
       affects: rows.compactMap(\.configuredPool).flatMap(objects(announcing:)).map {
         .configuration($0)
       })
+    finding.affects += rows.map { .service($0.name) }
     if let reason = reason(for: first) { finding.message += ": \(reason)" }
     // Without an advertisement, working speakers would not help.
     guard let pool = first.configuredPool, pool.isAdvertised else { return finding }

@@ -14,7 +14,8 @@ extension ClusterRules {
       return Finding(
         .failed, .objectRejected, .configuration(problem.object),
         "\(name) is invalid: \(problem.error)",
-        advice: [commands.editAdvice(for: reference)])
+        advice: [commands.editAdvice(for: reference)],
+        affects: problem.affectsPools ? [.allPools] : [])
     }
   }
 
@@ -22,7 +23,8 @@ extension ClusterRules {
     guard cluster.canReadPools, cluster.configuration.pools.isEmpty else { return [] }
     var finding = Finding(
       .warning, .noPool, .allPools, "no address pool is configured",
-      advice: [commands.createPoolAdvice(in: namespace)], dependsOn: [.component(.controller)])
+      advice: [commands.createPoolAdvice(in: namespace)],
+      dependsOn: [.component(.controller), .allPools])
     if !services.isEmpty {
       finding.state = .failed
       finding.message += ", so Services cannot get an address"
@@ -87,6 +89,9 @@ extension ClusterRules {
         dependsOn: advertisements.filter(report.problem.reportsNoInterface).map {
           .configuration($0)
         })
+      if let kind = report.problem.source?.kind, let name = report.problem.source?.name {
+        finding.affects.append(.object(kind: kind, name: name))
+      }
       if report.problem.isError {
         finding.state = .failed
         finding.reason = .objectRejected

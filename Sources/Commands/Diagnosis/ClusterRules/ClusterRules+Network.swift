@@ -15,7 +15,8 @@ extension ClusterRules {
         .failed, .multipleOwners, .service(services[0]),
         "Service \(services[0]) is announced by more than one node: \(nodes.formattedList())"
           + services.map { "\($0)" }.alsoAffectedSuffix,
-        advice: [explainAdvice(for: services[0])], dependsOn: [.gossip])
+        advice: [explainAdvice(for: services[0])], affects: services.map { .service($0) },
+        dependsOn: [.gossip])
     }
   }
 

@@ -1,7 +1,7 @@
 package import ClusterModel
 package import MetalLBAPI
 
-/// The rules of `status`. Each rule is a method that returns findings, and needs no knowledge of the other rules.
+/// The rules of `status` and `explain`. Each rule is a method that returns findings, and needs no knowledge of the other rules.
 package struct ClusterRules {
   let cluster: ClusterSnapshot
   let commands: CommandBuilder
@@ -41,10 +41,15 @@ package struct ClusterRules {
     ]
   }
 
+  /// Returns the findings of all rules, including those that another finding explains.
+  func allFindings() -> [Finding] {
+    guard !cluster.isUninstalled else { return [notInstalledProblem] }
+    return addingUnannouncedServices(to: rules.flatMap { $0() })
+  }
+
   /// Returns the findings that no other finding explains, with the failures first.
   func findings() -> [Finding] {
-    guard !cluster.isUninstalled else { return [notInstalledProblem] }
-    let all = addingUnannouncedServices(to: rules.flatMap { $0() })
+    let all = allFindings()
     let index = CauseIndex(all)
     return all.filter { index.cause(of: $0) == nil }.failuresFirst
   }

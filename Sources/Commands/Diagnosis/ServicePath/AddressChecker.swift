@@ -254,6 +254,8 @@ package struct AddressChecker: Sendable {
   private func advice(
     for failure: ServiceDecision.Failure, commands: CommandBuilder
   ) -> [Advice] {
+    // An invalid pool has a finding of its own.
+    if cluster.configuration.pools.isEmpty, cluster.assessment.mayBeMissingAddresses { return [] }
     if case .noPools = failure {
       return [commands.createPoolAdvice(in: cluster.location.namespace)]
     }

@@ -71,15 +71,18 @@ extension ServiceChecker {
     return "from \(selected.count) of \(nodes.count.counted("node"))"
   }
 
-  private func notAdvertisedCheck(for pool: ConfiguredPool, headline: String) -> Finding {
-    // Look for an advertisement that would select the pool if it were valid.
+  /// Returns the errors of the advertisements that would select the pool if they were valid.
+  func rejectedAdvertisements(of pool: ConfiguredPool) -> [ConfigurationProblem] {
     let selecting = cluster.sources.poolSelections.filter {
       $0.pools.contains(pool.name) || $0.pools.isEmpty && !$0.hasSelectors
     }.map(\.advertisement)
-    let rejected = cluster.assessment.problems.first {
+    return cluster.assessment.problems.filter {
       selecting.contains($0.object.reference.kindAndName)
     }
-    if let rejected {
+  }
+
+  private func notAdvertisedCheck(for pool: ConfiguredPool, headline: String) -> Finding {
+    if let rejected = rejectedAdvertisements(of: pool).first {
       return Finding(
         at: .advertised, .failed, .advertisementRejected, "\(rejected)",
         advice: [commands.editAdvice(for: rejected.object.reference)], headline: headline)

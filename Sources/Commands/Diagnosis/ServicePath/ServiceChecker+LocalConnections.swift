@@ -78,7 +78,7 @@ extension ServiceChecker {
     guard probeReport.isEnabled, !verified.isEmpty || service.tcpPorts.isEmpty else { return nil }
     let ports = service.ports.flatMap { port in
       guard port.effectiveProtocol == .tcp else {
-        return ["port \(port.port)/\(port.effectiveProtocol)"]
+        return ["port \(port.text)"]
       }
       return addressChecker.addresses.map(\.description)
         .filter { address in !verified.contains { $0 == (address, port.port) } }

@@ -5,7 +5,7 @@ import MetalLBAPI
 import NetworkAddresses
 import ServiceAssignment
 
-/// Applies the findings of `metallb status`, the webhooks and the controller to one Service.
+/// Checks for a missing installation and for mistakes that the webhooks also report.
 extension ServiceChecker {
   /// Reports why the component that the Service needs next is not running, or returns nil if there is no such cause.
   func installationCheck() -> Finding? {
@@ -26,22 +26,6 @@ extension ServiceChecker {
         warning.message,
         advice: [commands.correctionAdvice(for: warning, of: service.service)],
         headline: warning.replacement.map { _ in "its annotation \(warning.key) is misspelled" })
-    }
-  }
-
-  /// Reports the warnings about the addresses of the Service's pool.
-  func poolChecks() -> [Finding] {
-    guard let pool = addressChecker.pool else { return [] }
-    // A successful connection shows that the network routes the addresses to the nodes.
-    let isMisplaced = isOutsideNodeSubnets && !isReachable()
-    let wasTested = !probeReport.connectionAttempts.isEmpty
-    return cluster.assessment.warnings.filter { $0.object == pool.source }.compactMap { warning in
-      let isCause = warning.reason == .outsideSubnet && isMisplaced
-      guard isCause || warning.reason == .occupiedAddresses else { return nil }
-      let problem = Finding(warning, commands: commands)
-      return Finding(
-        at: .pool, .warning, problem.reason, problem.message, advice: problem.advice,
-        headline: isCause && wasTested ? "its address is outside the nodes' subnets" : nil)
     }
   }
 

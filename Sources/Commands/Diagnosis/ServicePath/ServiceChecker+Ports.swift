@@ -1,27 +1,91 @@
 import Announcement
 import ClusterModel
 import KubernetesAPI
+import MetalLBAPI
 
 /// Checks whether the Service's ports map to ports of its Pods. The EndpointSlices are authoritative, because proxies
 /// never read the Pods.
 extension ServiceChecker {
-  /// Reports a Service port without a target. Returns nil if every port maps to a Pod port, or if the endpoints cannot
-  /// be read.
-  func portCheck() -> Finding? {
-    guard let slices = service.endpointSlices else { return nil }
+  /// The maximum number of ports that get a line of their own.
+  private static let portLimit = 4
+
+  /// Reports each Service port without a target. Empty if every port maps to a Pod port, or if the endpoints cannot be
+  /// read.
+  func portChecks() -> [Finding] {
+    guard let slices = service.endpointSlices else { return [] }
     let usable = slices.filter { $0.allEndpoints.contains(where: \.isUsable) }
     let ports = service.ports.enumerated()
     var slicesByPort: [String: Set<Int>] = [:]
     for (index, slice) in usable.enumerated() {
       for port in slice.allPorts { slicesByPort[port.text, default: []].insert(index) }
     }
-    guard let (index, port) = ports.first(where: { slicesByPort[$0.element.sliceText] == nil })
-    else { return partiallyMissingPortCheck(usable, slicesByPort: slicesByPort) }
-    return Finding(
-      at: .ports, .failed, .noTargetPort,
-      "port \(port.port) has no matching target port: \(portMismatchReason(for: port))",
-      advice: [targetPortAdvice(for: port, at: index)],
-      headline: "port \(port.port) has no matching target port")
+    let missing = ports.filter { slicesByPort[$0.element.sliceText] == nil }
+    guard !missing.isEmpty else {
+      return [partiallyMissingPortCheck(usable, slicesByPort: slicesByPort)].compactMap(\.self)
+    }
+    return missing.prefix(Self.portLimit).map { index, port in
+      Finding(
+        at: .ports, .failed, .noTargetPort,
+        "port \(port.text) has no matching target port: \(portMismatchReason(for: port))",
+        advice: [targetPortAdvice(for: port, at: index)], headline: "it has no matching target port"
+      )
+    }
+  }
+
+  /// The ports that no EndpointSlice lists.
+  var portsWithoutTarget: [String] {
+    let listed = Set(service.slicePorts.map(\.text))
+    return service.ports.filter { !listed.contains($0.sliceText) }.map(\.text)
+  }
+
+  /// Adds a warning for each port whose target the containers do not declare. Declarations are optional, so a
+  /// connection that succeeded or was refused takes precedence.
+  func addingUndeclaredPortChecks(to checks: [Finding]) -> [Finding] {
+    let probes = probeReport.responses.values.flatMap(\.connectionProbes)
+    let open =
+      probes.filter { $0.outcome == .open }.map(\.port)
+      + probeReport.connectionAttempts.filter(\.isOpen).map(\.port)
+    let warnings = service.ports.compactMap { port -> Finding? in
+      guard port.effectiveProtocol != .tcp || !open.contains(port.port),
+        let mismatch = declarationMismatch(of: port),
+        !checks.contains(where: { $0.message.contains(mismatch) })
+      else { return nil }
+      return Finding(
+        at: .ports, .warning, .noTargetPort,
+        "port \(port.text) may not reach the Pods: \(mismatch)",
+        advice: [protocolAdvice(for: port) ?? editTargetPortAdvice])
+    }
+    var checks = checks
+    let position = checks.firstIndex { $0.step == .advertised } ?? checks.endIndex
+    checks.insert(contentsOf: warnings.prefix(Self.portLimit), at: position)
+    return checks
+  }
+
+  /// Describes a numeric target that the containers do not declare, or returns nil if they declare it or no port at all.
+  private func declarationMismatch(of port: Service.Port) -> String? {
+    guard let number = port.targetNumber else { return nil }
+    let target = "\(number)/\(port.effectiveProtocol)"
+    let declared = service.containerPorts.sorted { $0.containerPort < $1.containerPort }
+      .groups { "\($0.containerPort)/\($0.effectiveProtocol)" }.map(\.cause)
+    guard !declared.isEmpty, !declared.contains(target) else { return nil }
+    return "targetPort is \(target), but the containers declare \(declared.formattedList())"
+  }
+
+  /// Returns advice if the containers declare the target, or all of their ports, with another protocol.
+  private func protocolAdvice(for port: Service.Port) -> Advice? {
+    let declared = service.containerPorts
+    let sameNumber = declared.first { $0.containerPort == port.targetNumber }
+    let usesProtocol = declared.contains { $0.effectiveProtocol == port.effectiveProtocol }
+    guard let other = sameNumber ?? (usesProtocol ? nil : declared.first) else { return nil }
+    // A Service cannot have the same port and protocol twice.
+    let isTaken = service.ports.contains {
+      $0.port == port.port && $0.effectiveProtocol == other.effectiveProtocol
+    }
+    guard !isTaken else { return nil }
+    var step =
+      "if port \(port.port) is meant for \(other.containerPort)/\(other.effectiveProtocol), set protocol to \(other.effectiveProtocol)"
+    if sameNumber == nil { step += " and targetPort to \(other.containerPort)" }
+    return .nextStep(step, command: commands.edit(service: service.name))
   }
 
   /// Reports a named port that is missing from some of the Pods.
@@ -41,7 +105,7 @@ extension ServiceChecker {
       guard matching < all else { continue }
       return Finding(
         at: .ports, .warning, .noTargetPort,
-        "port \(port.port) reaches only \(matching) of \(all.counted("endpoint")); the others have no \(port.targetPortText)"
+        "port \(port.text) reaches only \(matching) of \(all.counted("endpoint")); the others have no \(port.targetPortText)"
       )
     }
     return nil
@@ -113,20 +177,31 @@ extension ServiceChecker {
   /// Adds a fix to the check of a refused connection if the containers declare ports, but not the target port.
   func addingTargetPortFix(to check: Finding, port: Int) -> Finding {
     let ports = service.ports
-    let declared = Set(service.containerPorts.map(\.containerPort)).sorted()
-    guard let index = ports.firstIndex(where: { $0.port == port }),
-      let target = service.slicePorts.first(where: { $0.text == ports[index].sliceText })?.port,
-      !declared.isEmpty, !declared.contains(target)
+    guard let index = ports.firstIndex(where: { $0.port == port && $0.effectiveProtocol == .tcp }),
+      let mismatch = declarationMismatch(of: ports[index])
     else { return check }
     var check = check
-    check.message +=
-      " (targetPort is \(target), but the containers declare \(declared.map(\.description).formattedList()))"
-    check.advice = [likelyTargetPortAdvice(for: ports[index], at: index)]
+    check.message += " (\(mismatch))"
+    check.advice = [
+      protocolAdvice(for: ports[index]) ?? likelyTargetPortAdvice(for: ports[index], at: index)
+    ]
     return check
   }
 }
 
 extension Service.Port {
+  /// The number and protocol, such as `80/UDP`.
+  var text: String { "\(port)/\(effectiveProtocol)" }
+
+  /// The number of the target port, or nil if the target is a name.
+  fileprivate var targetNumber: Int? {
+    switch targetPort {
+    case .int(let number)? where number > 0: number
+    case .string?: nil
+    case .int, nil: port
+    }
+  }
+
   fileprivate var targetPortText: String {
     switch targetPort {
     case .int(let number)? where number > 0: "port \(number)"

@@ -45,7 +45,7 @@ extension ServiceChecker {
       !l2Advertisements.areFloating && networks.contains { $0.family == address.family }
         && !networks.contains { $0.contains(address) }
     }
-    // `poolChecks()` reports addresses that are outside the subnets of all nodes.
+    // A rule of `status` reports addresses that are outside the subnets of all nodes.
     if !outside.isEmpty, !isOutsideNodeSubnets, !isReachable() {
       let attached = networks.filter {
         outside.map(\.family).contains($0.family) && !$0.first.isLinkLocal

@@ -45,22 +45,25 @@ struct ServiceChecker {
     if let check = unmanagedAddressCheck() { checks.append(check) }
     checks.append(addressChecker.check(commands: commands, events: service.events))
     guard !addressChecker.addresses.isEmpty else { return checks }
-    checks += poolChecks() + addressChecker.externalIPChecks(commands: commands)
+    checks += addressChecker.externalIPChecks(commands: commands)
     let endpoints = endpointsCheck()
     checks.append(endpoints)
     let hasEndpoints = [.ok, .warning].contains(endpoints.state)
-    if hasEndpoints, let check = portCheck() { checks.append(check) }
+    if hasEndpoints { checks += portChecks() }
     return checks + [advertisementCheck()]
   }
 
   mutating func run() -> [Finding] {
     var checks = nodeIndependentChecks()
-    guard checks[0].state != .failed, !addressChecker.addresses.isEmpty else { return checks }
+    guard checks[0].state != .failed else { return checks }
+    guard !addressChecker.addresses.isEmpty else { return addingClusterFindings(to: checks) }
     guard !checks.contains(where: { $0.state == .failed }) else {
-      return checks + [Finding(at: .owner, .skipped, "")] + localConnectionChecks(after: checks)
+      checks = addingClusterFindings(to: checks + [Finding(at: .owner, .skipped, "")])
+      return checks + localConnectionChecks(after: checks)
     }
     let isExternal = checks.contains { $0.reason == .announcedExternally }
     if !isExternal { checks += networkChecks() }
+    checks = addingClusterFindings(to: addingUndeclaredPortChecks(to: checks))
     let skipsFeatures = isExternal || checks.contains { $0.state == .failed }
     checks += localConnectionChecks(after: checks)
     if !checks.contains(where: \.affectsResult), let check = unverifiedPortsCheck() {
@@ -75,7 +78,9 @@ struct ServiceChecker {
     let mayUseLayer2 = addressChecker.pool == nil || !l2Advertisements.isEmpty
     var checks: [Finding] = []
     if mayUseLayer2 { checks += layer2Checks() }
-    checks += bgpChecks()
+    // A node can announce the Service with both protocols.
+    let routed = bgpChecks().filter { !checks.contains($0) }
+    checks += routed
     checks = addingSpeakerCheck(to: checks)
     // In an address conflict, the connection may have reached the other host.
     checks = checks.map { $0.reason == .otherHost ? $0 : weighed($0) }
