@@ -854,7 +854,7 @@ spec:
         description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
       - path: conditions
         displayName: Conditions
-        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
+        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions. If the speakers report their sessions, SessionsEstablished is True while all are established, and its message is the count, such as 2/3.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
@@ -983,7 +983,7 @@ spec:
         description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
       - path: conditions
         displayName: Conditions
-        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
+        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions. If the speakers report their sessions, SessionsEstablished is True while all are established, and its message is the count, such as 2/3.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type

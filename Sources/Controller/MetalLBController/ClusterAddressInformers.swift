@@ -28,7 +28,9 @@ struct ClusterAddressInformers: Sendable {
       labelSelector: "\(StatusLabel.componentType)=speaker", isOptional: true, time: time,
       logger: logger
     ) { state in
-      state.metadata.annotations = [:]
+      state.metadata.annotations = state.metadata.annotations.filter {
+        $0.key == SessionSummary.annotation
+      }
       state.metadata.ownerReferences = []
       state.status?.conditions = nil
       state.status?.errorSummary = nil
@@ -39,6 +41,7 @@ struct ClusterAddressInformers: Sendable {
       logger: logger
     ) { node in
       let (spec, addresses) = (node.spec, node.status?.addresses)
+      let isUnready = node.isReportedUnready
       node = Node(
         metadata: ObjectMeta(
           name: node.metadata.name, uid: node.metadata.uid,
@@ -48,10 +51,10 @@ struct ClusterAddressInformers: Sendable {
       kept.providerID = spec?.providerID
       kept.podCIDRs = spec?.podCIDRs ?? spec?.podCIDR.map { [$0] }
       if kept != Node.Spec() { node.spec = kept }
-      if let addresses {
-        node.status = Node.Status()
-        node.status?.addresses = addresses
-      }
+      var status = Node.Status()
+      status.addresses = addresses
+      if isUnready { status.conditions = [NodeCondition(type: "Ready", status: "False")] }
+      if status != Node.Status() { node.status = status }
     }
     serviceCIDRs = Informer(client: client, isOptional: true, time: time, logger: logger)
     apiServerSlices = Informer(

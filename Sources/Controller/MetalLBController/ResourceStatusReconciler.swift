@@ -11,6 +11,8 @@ import Timekeeping
 /// Publishes the readiness of the configuration resources in their status, and the address counts of pools in their
 /// status and in the metrics. The reconciler is level-triggered and writes changes at most once every 500 ms.
 ///
+/// The status of a BGPPeer also counts its established sessions.
+///
 /// The operator writes the conditions of AddressPools, so this reconciler adds only their address counts.
 ///
 /// Writes are updates, because upstream's RBAC rules forbid patches, and server-side apply fails if the CRD lacks a
@@ -22,6 +24,7 @@ final class ResourceStatusReconciler: SingletonReconciler {
   let trigger: Trigger
   private let resources: CustomResourceInformers
   private let addressPools: Informer<AddressPool>
+  private let cluster: ClusterAddressInformers
   private let configuration: ConfigurationReconciler
   private let services: ServiceReconciler
   private let client: APIClient
@@ -39,6 +42,7 @@ final class ResourceStatusReconciler: SingletonReconciler {
   ) {
     resources = informers.configuration.customResources
     addressPools = informers.addressPools
+    cluster = informers.cluster
     self.configuration = configuration
     self.services = services
     self.client = client
@@ -58,6 +62,12 @@ final class ResourceStatusReconciler: SingletonReconciler {
     [
       resources.watchIncludingStatus, .changes(of: addressPools, waitsForSync: false),
       configuration.assessments.watch.compactMap { _ in () }, services.allocationChanges.watch,
+      .changes(of: cluster.speakerStates, waitsForSync: false) {
+        $0.old?.metadata.annotations != $0.new?.metadata.annotations
+      },
+      .changes(of: cluster.nodes, waitsForSync: false) {
+        $0.old?.isReportedUnready != $0.new?.isReportedUnready
+      },
     ]
   }
 
@@ -113,13 +123,35 @@ final class ResourceStatusReconciler: SingletonReconciler {
     }
     await updateReadiness(of: sources.l2Advertisements)
     await updateReadiness(of: sources.bgpAdvertisements)
-    await updateReadiness(of: sources.knownPeers)
+    let sessions = sources.knownPeers.isEmpty ? nil : sessionSummary
+    for peer in sources.knownPeers {
+      var status = peer.status
+      if var counted = addingReadiness(to: status, of: peer, from: report),
+        counted.conditions != nil
+      {
+        let configured = assessment.configuration.peers.first {
+          $0.source == ConfigurationObject(peer)
+        }
+        sessions?.record(configured, in: &counted, now: time.wallClock)
+        status = counted
+      }
+      await update(peer, startingFrom: status)
+    }
+    await updateUndecodable(BGPPeer.self)
     await updateReadiness(of: sources.bfdProfiles)
     await updateReadiness(of: sources.communities)
     if let failure { throw failure }
     let now = time.now
     let nextRetry = schemaRetryTimes.withLock { $0.values.filter { $0 > now }.min() }
     return nextRetry.map { .requeue(after: $0 - now) } ?? .done
+  }
+
+  /// The sessions, or nil until the reports and the Nodes are listed. A new leader thus keeps the previous counts.
+  private var sessionSummary: SessionSummary? {
+    let states = cluster.speakerStates.store
+    let nodes = cluster.nodes.store
+    guard states.availability == .listed, nodes.availability == .listed else { return nil }
+    return SessionSummary(speakerStates: states.list().partial, nodes: nodes.list().partial)
   }
 
   /// Returns whether the kind's CRD has recently rejected the conditions.

@@ -37,6 +37,8 @@ enum ControllerPresence: Sendable, Hashable {
       if !object.hasVerdict { status.record(.unverified, generation: generation, now: now) }
     case .absent:
       status.record(.unserved, generation: generation, now: now)
+      // Nothing would update the count of a BGPPeer's sessions.
+      status.conditions?.removeAll { $0.type == "SessionsEstablished" }
     }
     return status
   }

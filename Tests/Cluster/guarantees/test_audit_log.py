@@ -251,6 +251,7 @@ def switch_bgp_backends(cluster):
     cluster.plane.start_bird(BIRD_CONFIGURATION)
     speaker = cluster.start("DaemonSet", "speaker", METALLB_BGP_TYPE="native")
     cluster.expect("speaker delete frrconfigurations", "speaker update bgpsessionstates/status,servicebgpstatuses/status")
+    wait_until(lambda: " 1/1 " in run(f"kubectl -n {NAMESPACE} get bgppeers"), "the peer shows its session", interval=0.5)
     api.delete("BGPPeer", "bgppeer")
     api.delete("Service", "web-1")
     cluster.expect("speaker delete bgpsessionstates,servicebgpstatuses", "controller watch egressips,infrastructures")

@@ -158,6 +158,31 @@ import Timekeeping
     }
   }
 
+  @Test(.faultInjection) func `A peer counts the reported sessions, without writes at rest`()
+    async throws
+  {
+    let nodes = ["sessions-a", "sessions-b"]
+    try await withHarness(nodes: nodes) { harness in
+      try await harness.createEveryKind()
+      try await harness.withController {
+        for row in Self.rows { try await harness.waitFor(row.kind, .ready) }
+        try await harness.waitForSessions(nil)
+        try await harness.reportSession("Active", on: nodes[0])
+        try await harness.waitForSessions("0/1")
+        for node in nodes + ["deleted"] { try await harness.reportSession("Established", on: node) }
+        try await harness.waitForSessions("2/2")
+        _ = try await harness.client.patch(
+          Node.resource, nodes[1],
+          .merge(["status": ["conditions": [["type": "Ready", "status": "Unknown"]]]]),
+          subresource: "status")
+        try await harness.waitForSessions("1/2")
+      }
+      #expect(try await harness.countStatusWrites() == 0)
+      try await harness.patch(BGPPeer.resource, spec: ["peerAddress": "192.0.2.2"])
+      try await harness.withController { try await harness.waitForSessions(nil) }
+    }
+  }
+
   @Test(.faultInjection) func `Upstream's RBAC rules cause no write loop`() async throws {
     try await withHarness { harness in
       try await harness.createEveryKind()
@@ -258,6 +283,29 @@ extension ControllerHarness {
         && conditions.allSatisfy {
           $0.observedGeneration == generation && $0.reason == expectedReason
         }
+    }
+  }
+
+  /// Reports a speaker's session with the peer `test`.
+  fileprivate func reportSession(_ state: String, on node: String) async throws {
+    let sessions: JSONValue = [["peer": "192.0.2.1", "bgpStatus": .string(state)]]
+    let kind = ConfigurationState.resource
+    let object: JSONValue = [
+      "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
+      "metadata": [
+        "name": .string("speaker-\(node)"),
+        "labels": .strings([StatusLabel.componentType: "speaker"]),
+        "annotations": ["metallb.io/bgp-sessions": .string(sessions.jsonText)],
+      ],
+    ]
+    _ = try await client.patch(
+      kind, "speaker-\(node)", namespace: cluster.namespace, .apply(object, force: true),
+      options: WriteOptions(fieldManager: "test"))
+  }
+
+  fileprivate func waitForSessions(_ count: String?) async throws {
+    try await cluster.eventually(BGPPeer.self, "test") {
+      $0?.status?.conditions?.first { $0.type == "SessionsEstablished" }?.message == count
     }
   }
 

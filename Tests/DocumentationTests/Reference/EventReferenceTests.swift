@@ -6,6 +6,7 @@ import ServiceAssignment
 import Testing
 
 @testable import ConfigurationWatch
+@testable import MetalLBController
 @testable import MetalLBOperator
 
 @Suite struct EventReferenceTests {
@@ -21,6 +22,7 @@ import Testing
         "MetalLBConditions.swift",
         // The annotation reference describes this file's only condition.
         "ServiceStatusView.swift",
+        "SessionSummary.swift",
       ])
   }
 
@@ -159,6 +161,17 @@ import Testing
     for reason in ReadinessReason.allCases {
       page.addEntry(reason.rawValue, [], ReasonDescriptions.of(reason))
     }
+    page.add("## BGPPeer conditions")
+    page.addEntry(
+      SessionSummary.conditionType,
+      [
+        "reason: "
+          + SessionSummary.Reason.allCases.map { "`\($0.rawValue)`" }.joined(separator: " or ")
+      ],
+      """
+      True while all sessions that the speakers report are established. The message is the count, such as `2/3`. A session \
+      on a node that is not ready counts as down. The condition is absent with frr-k8s and with upstream's speakers.
+      """)
     page.add("## ConfigurationState conditions")
     page.add(
       "The controller and each speaker set these conditions on their own ConfigurationState.")

@@ -36,6 +36,9 @@ spec:
     - name: Multi Hops
       type: string
       jsonPath: .spec.ebgpMultiHop
+    - name: Sessions
+      type: string
+      jsonPath: .status.conditions[?(@.type=="SessionsEstablished")].message
     - name: Ready
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].status
@@ -247,7 +250,7 @@ spec:
                   type: string
               conditions:
                 type: array
-                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
+                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions. If the speakers report their sessions, SessionsEstablished is True while all are established, and its message is the count, such as 2/3.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
                 - type
@@ -311,6 +314,9 @@ spec:
     - name: Multi Hops
       type: string
       jsonPath: .spec.ebgpMultiHop
+    - name: Sessions
+      type: string
+      jsonPath: .status.conditions[?(@.type=="SessionsEstablished")].message
     - name: Ready
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].status
@@ -437,7 +443,7 @@ spec:
                   type: string
               conditions:
                 type: array
-                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
+                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions. If the speakers report their sessions, SessionsEstablished is True while all are established, and its message is the count, such as 2/3.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
                 - type
