@@ -68,10 +68,12 @@ extension ClusterReader {
     -> UnavailableWebhook?
   {
     var webhook = webhook
-    if try await endpointSlices(of: webhook.service).map({ UsableEndpoints($0).hasAny }) != false {
+    let endpoints = try await endpointSlices(of: webhook.service).map { UsableEndpoints($0) }
+    if endpoints?.hasAny != false {
       guard let kind, try await isWebhookUnreachable(for: kind, in: webhook.service.namespace)
       else { return nil }
       webhook.isUnreachable = true
+      webhook.nodes = endpoints?.nodes.sorted() ?? []
     }
     return try await addingDeploymentDetails(to: webhook)
   }

@@ -8,8 +8,10 @@ struct CauseIndex {
     .degraded: [.imageNotPulled, .componentNotReady, .serviceAccountRecreated, .rejectedByFRR],
     .componentNotReady: [.imageNotPulled],
     .webhookUnavailable: [.imageNotPulled, .componentNotReady, .incompleteInstallation],
-    .webhookUnreachable: [.componentNotReady, .incompleteInstallation],
     .noPool: [.imageNotPulled, .componentNotReady, .objectRejected],
+    .webhookUnreachable: [
+      .componentNotReady, .incompleteInstallation, .speakerUnresponsive, .forwardingDisabled,
+    ],
     .controllerUnresponsive: [
       .imageNotPulled, .componentNotReady, .componentUpdating, .serviceAccountRecreated,
       .unknownAnnotation,

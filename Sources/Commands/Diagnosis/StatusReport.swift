@@ -114,6 +114,16 @@ package struct StatusReport: Sendable {
     return hasUnknownSessions || mayLackRoute ? .looksHealthy : .works
   }
 
+  /// Returns the first problem that may delay a step of `install`.
+  ///
+  /// No step needs a pool. Webhooks normally fail until their Pods and routes are ready, so they count only after
+  /// the timeout.
+  package func causeOfDelay(hasTimedOut: Bool) -> Finding? {
+    var expected: [FindingReason?] = [.noPool]
+    if !hasTimedOut { expected += [.webhookUnavailable, .webhookUnreachable] }
+    return problems.first { !expected.contains($0.reason) }
+  }
+
   /// Whether clients need a route to a layer 2 pool, and no connection has shown that they have one.
   package var mayLackRoute: Bool { problems.contains { $0.reason == .outsideSubnet } }
 

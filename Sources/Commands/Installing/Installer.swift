@@ -181,7 +181,7 @@ package struct Installer: Sendable {
   /// Repeats `isDone` until it returns true, also after transient errors. A kind is not found until its CRD is
   /// established, so that error counts as transient.
   ///
-  /// - Parameter namespace: The namespace of the installation whose first problem is shown if the step takes long.
+  /// - Parameter namespace: The namespace of the installation whose problems may explain why the step takes long.
   /// - Throws: ``Stopped`` after the timeout.
   func wait(
     for subject: String, diagnosing namespace: String? = nil, until isDone: () async throws -> Bool
@@ -205,7 +205,7 @@ package struct Installer: Sendable {
       let hasTimedOut = ContinuousClock.now >= start + timeout
       if hasTimedOut || ContinuousClock.now >= nextDiagnosis {
         if cause == nil, let namespace,
-          let problem = try? await status(in: namespace).problems.first
+          let problem = try? await status(in: namespace).causeOfDelay(hasTimedOut: hasTimedOut)
         {
           cause = Finding(.warning, problem.message, advice: problem.advice)
         }

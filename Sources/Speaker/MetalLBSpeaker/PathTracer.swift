@@ -101,8 +101,7 @@ final class PathTracer: Sendable {
   /// Returns the name of the sysctl that turns off forwarding, or nil if the node forwards packets of the family.
   ///
   /// - Parameter interface: The arrival interface. Only IPv4 has a setting for each interface.
-  private static func disabledForwarding(of family: AddressFamily, on interface: String) -> String?
-  {
+  static func disabledForwarding(of family: AddressFamily, on interface: String) -> String? {
     func isOff(_ path: String) -> Bool { (try? KernelParameter.readInteger(path)) == 0 }
     guard family == .ipv4 else {
       return isOff("net/ipv6/conf/all/forwarding") ? "net.ipv6.conf.all.forwarding" : nil

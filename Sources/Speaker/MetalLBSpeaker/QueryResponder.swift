@@ -1,9 +1,14 @@
 import Announcement
+import ClusterConfiguration
+import CompactCollections
 import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
+import Layer2
+import Layer2Transport
 import Logging
 import MetalLBAPI
+import NetworkAddresses
 import PathTracing
 import Timekeeping
 
@@ -108,7 +113,7 @@ actor QueryResponder {
       await startTrace(id, of: target, dataPlane: dataPlane)
     }
     if query.includes(.path) {
-      response.path = await path(of: target, trace: query.trace, dataPlane: dataPlane)
+      response.path = await path(of: target, trace: query.trace, dataPlane: dataPlane, in: view)
     }
     return response
   }
@@ -130,11 +135,17 @@ actor QueryResponder {
     traces = (traces + [(id, tracer)]).suffix(Self.maximumTraces)
   }
 
-  private func path(of target: QueryTarget?, trace id: String?, dataPlane: DataPlane) async
+  private func path(
+    of target: QueryTarget?, trace id: String?, dataPlane: DataPlane, in view: SpeakerView
+  ) async
     -> SpeakerResponse.Path
   {
     let routes = bgp?.unsentRouteFindings(of: target?.service.info.key) ?? []
-    guard let target else { return .init(findings: routes) }
+    guard let target else {
+      let forwarding = forwardingCheck(dataPlane: dataPlane, in: view)
+        .finding(disablingSysctl: PathTracer.disabledForwarding)
+      return .init(findings: routes + [forwarding].compactMap(\.self))
+    }
     let tracer = traces.firstIndex { $0.id == id }.map { traces.remove(at: $0).tracer }
     let path = await tracer?.finish()
     // With other data planes, an entry without translation does not show that the flow is lost.
@@ -144,6 +155,29 @@ actor QueryResponder {
     return .init(
       findings: routes + (path?.findings ?? []) + [flows].compactMap(\.self),
       arrivals: path?.arrivals)
+  }
+
+  /// Returns the check for all Services of the pools whose advertisements select this node.
+  private func forwardingCheck(dataPlane: DataPlane, in view: SpeakerView) -> ForwardingCheck {
+    let labels = view.cluster.nodes[view.node]?.labels ?? [:]
+    var check = ForwardingCheck(node: view.node)
+    check.dataPlane = dataPlane
+    var named: Set<String> = []
+    for service in layer2.informers.services.store.snapshot().partial.values {
+      guard
+        let eligible = try? EligibleService(
+          service.info, loadBalancerClass: options.handledClass, configuration: view.configuration),
+        let pool = eligible.addresses.first.flatMap({ view.configuration.pool(containing: $0) })
+      else { continue }
+      let advertisements = pool.l2Advertisements.filter { $0.selectsNode(labels: labels) }
+      let isRouted = pool.bgpAdvertisements.contains { $0.selectsNode(labels: labels) }
+      guard isRouted || !advertisements.isEmpty else { continue }
+      check.families.formUnion(eligible.addresses.map(\.family))
+      named.formUnion(advertisements.flatMap(\.interfaces))
+    }
+    check.interfaces = layer2.backend.interfaces.compactMap(\.responderInterface)
+      .filter { $0.isSelected(by: .all) || named.contains($0.name) }.map(\.name)
+    return check
   }
 
   /// Fetches the Service that a query refers to. Returns nil if the Service does not exist or is not eligible for

@@ -184,8 +184,8 @@ def test_finds_disabled_forwarding(lab, installation, expect):
         expect("second", "broken", "forwarding", "ForwardingDisabled", "eth1/forwarding")
     with sysctl(lab, "node-1", "net.ipv6.conf.all.forwarding", 0):
         expect("layer2", "broken", "forwarding", "ForwardingDisabled", "net.ipv6.conf.all.forwarding")
-        # Without a failed connection, a sysctl is not a finding.
-        assert "ForwardingDisabled" not in str(installation.cli.report("status"))
+        installation.cli.wait_for_problem("ForwardingDisabled", "IP forwarding is off on node-1")
+    assert "ForwardingDisabled" not in str(installation.cli.report("status"))
 
 
 def test_firewall_that_admits_only_clients_is_a_warning(lab, expect):

@@ -69,7 +69,9 @@ MISTAKES = {
 def test_printed_fix_repairs_the_mistake(cli, reason):
     run(MISTAKES[reason])
     cli.wait_for("explain web -o json", f'"{reason}"', status=2)
-    run(re.search(r"\n  fix: (.*)", cli.expect("explain web", "\n  fix: ", status=2))[1])
+    # A Pod with a similar label is only a guess.
+    label = "select it:\n" if reason == "NoPodSelected" else "\n  fix: "
+    run(re.search(f"{label}(.*)", cli.expect("explain web", label, status=2))[1])
     cli.wait_until_working()
 
 

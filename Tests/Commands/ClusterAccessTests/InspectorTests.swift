@@ -727,7 +727,7 @@ import Timekeeping
           metadata: ObjectMeta(
             name: "webhook-1", namespace: namespace,
             labels: [EndpointSlice.serviceNameLabel: "webhook"]),
-          addressType: "IPv4", endpoints: [.init(addresses: ["10.0.0.9"])]))
+          addressType: "IPv4", endpoints: [.init(addresses: ["10.0.0.9"], nodeName: "far")]))
       #expect(try await fixture.inspector(probes: false).status().result == .works)
 
       // The endpoint is ready, but nothing responds at its address. A dry run reveals this with either failure policy.
@@ -752,6 +752,7 @@ import Timekeeping
         let webhooks = try await reader.unavailableWebhooks(probingIn: namespace)
           .filter { $0.service.namespace == namespace }
         #expect(webhooks.map(\.isUnreachable) == [true], "\(policy)")
+        #expect(webhooks.map(\.nodes) == [["far"]])
         var snapshot = status.cluster
         snapshot.unavailableWebhooks = webhooks
         #expect(

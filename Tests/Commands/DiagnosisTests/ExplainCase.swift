@@ -448,10 +448,7 @@ extension ExplainCase {
         ]
       },
       expectedCheck: "endpoints", expectedReason: .noPodSelected,
-      expectedMentions: ["app=web", "web-7d9f", "app=wep"],
-      expectedFixes: [
-        #"kubectl -n shop patch service web -p '{"spec":{"selector":{"app":"wep"}}}'"#
-      ]),
+      expectedMentions: ["app=web", "web-7d9f", "app=wep"]),
     ExplainCase(
       "the last free address is quarantined",
       {

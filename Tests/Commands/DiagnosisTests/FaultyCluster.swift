@@ -143,7 +143,7 @@ extension FaultyCluster {
     case deadNode, crashedSpeaker, allSpeakersCrashed, missingImage, excludedNodes, brokenProxy
     case partition, lostSpeaker
     case uninstalled, noOperator, degraded, competingController, secondInstallation
-    case deletedObject, recreatedAccount, webhookDown, webhookUnreachable
+    case deletedObject, recreatedAccount, webhookDown, webhookUnreachable, forwardingOff
 
     func inject(into cluster: inout FaultyCluster) {
       let node = cluster.node
@@ -173,6 +173,7 @@ extension FaultyCluster {
         var webhook = UnavailableWebhook(service: NamespacedName(namespace: "a", name: "webhook"))
         webhook.rejectedKinds = ["bgppeers"]
         webhook.isUnreachable = isUnreachable
+        webhook.nodes = isUnreachable ? [node] : []
         changeSnapshot { $0.unavailableWebhooks = [webhook] }
       }
       switch self {
@@ -295,6 +296,10 @@ extension FaultyCluster {
         changeSnapshot { $0.serviceAccounts = [ServiceAccount(metadata: account)] }
       case .webhookDown: breakWebhook(isUnreachable: false)
       case .webhookUnreachable: breakWebhook(isUnreachable: true)
+      case .forwardingOff:
+        breakWebhook(isUnreachable: true)
+        let finding = SpeakerResponse.Finding(.forwarding, .forwardingDisabled, "forwarding is off")
+        cluster.responses[node, default: SpeakerResponse(id: "1")].path = .init(findings: [finding])
       }
     }
   }

@@ -64,7 +64,7 @@ extension FindingReason {
     case .sourceRangesIgnored: "The data plane does not enforce `loadBalancerSourceRanges`."
     case .stalledAfterHandshake:
       "The handshake succeeded, but the next packet was not acknowledged."
-    case .forwardingDisabled: "A request was lost, and IP forwarding is off for its interface."
+    case .forwardingDisabled: "IP forwarding is off on an interface that receives Service traffic."
     case .reversePathFilter: "`rp_filter` dropped the request."
     case .interfaceWithoutAddress:
       "The node runs Cilium, and the request arrived on an interface without an address."
@@ -97,7 +97,7 @@ extension FindingReason {
     case .serviceAccountRecreated:
       "The token of a Pod is invalid because its ServiceAccount was recreated."
     case .degraded: "The `MetalLB` resource is `Degraded` or `Stalled`."
-    case .nodesWithoutSpeaker: "Some nodes run no speaker."
+    case .nodesWithoutSpeaker: "Some nodes match the speakers' node selector, but run no speaker."
     case .objectRejected: "A configuration resource is invalid."
     case .likelyMistake: "The configuration is valid, but is probably a mistake."
     case .webhookUnavailable: "A webhook has no ready Pod."

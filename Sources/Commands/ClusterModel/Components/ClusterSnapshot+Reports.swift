@@ -17,6 +17,32 @@ extension ClusterSnapshot {
   /// The errors and warnings that only the components can find, such as an invalid password in a Secret.
   package var reportedProblems: [ReportedProblem] {
     ReportedProblem.all(in: currentStates, except: configurationProblems, assessment.warnings)
+      .compactMap(narrowedToUnusedInterfaces)
+  }
+
+  /// Narrows the speakers' warnings about some of an advertisement's interfaces to the names that no selected node can
+  /// use. Returns nil if there is no such name, because a list may combine the names of different nodes.
+  private func narrowedToUnusedInterfaces(_ report: ReportedProblem) -> ReportedProblem? {
+    let source = report.problem.source
+    guard report.problem.reason == ConfigurationWarning.Reason.unknownInterface.rawValue,
+      let advertisement = configuration.pools.flatMap(\.l2Advertisements).first(where: {
+        $0.source.reference.kind == source?.kind && $0.source.reference.name == source?.name
+      })
+    else { return report }
+    let excluded = Set(
+      knownNodes.filter { !advertisement.selectsNode(labels: $0.metadata.labels) }
+        .map(\.metadata.name))
+    let selected = currentStates.filter { $0.speakerNode.map(excluded.contains) == false }
+    let unused = advertisement.interfaces.filter { name in
+      selected.allSatisfy { state in
+        state.problems.contains { $0.source == source && $0.rejectsInterface(name) }
+      }
+    }
+    guard !unused.isEmpty else { return nil }
+    var report = report
+    report.problem.message =
+      "\(advertisement.source.reference.kindAndName): no selected node can use \(unused.formattedList()): correct spec.interfaces"
+    return report
   }
 
   /// A message for each configuration that FRR has rejected.
@@ -75,4 +101,12 @@ extension ClusterSnapshot {
     "quarantined for another \(quarantine.expirationTime.duration(since: now).ageText) because host \(quarantine.macAddress) uses it"
   }
 
+}
+
+extension ConfigurationState.Problem {
+  /// Returns whether a warning of `interfaceWarnings` names the interface. Only its message has the names: those of
+  /// missing interfaces are quoted, and those of unusable interfaces start a clause.
+  fileprivate func rejectsInterface(_ name: String) -> Bool {
+    ["\"\(name)\"", " because \(name) ", ", and \(name) "].contains { message.contains($0) }
+  }
 }

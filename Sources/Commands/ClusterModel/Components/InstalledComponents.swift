@@ -30,6 +30,8 @@ package struct InstalledComponents: Sendable, Hashable {
   package private(set) var drainOn: Set<DrainTrigger> = []
   /// The speakers' gossip port, or nil if it is not set explicitly.
   private(set) var gossipPort: String?
+  /// The node selector and the affinity of the speakers, in a Pod that tolerates every taint.
+  private(set) var speakerPlacement = PodSpec()
   private var recordedVersion: String?
 
   /// - Parameters:
@@ -37,6 +39,7 @@ package struct InstalledComponents: Sendable, Hashable {
   ///   - daemonSets: The DaemonSets, or nil if the user may not read them.
   ///   - isPartial: Whether workloads that could not be decoded are missing from the lists.
   package init(deployments: [Deployment]?, daemonSets: [DaemonSet]?, isPartial: Bool = false) {
+    speakerPlacement.tolerations = [Toleration(operator: .exists)]
     for deployment in (deployments ?? []).sortedByName() {
       let containers = deployment.spec?.template.spec.containers ?? []
       guard let name = MetalLBComponent(deployment.metadata),
@@ -63,6 +66,8 @@ package struct InstalledComponents: Sendable, Hashable {
         drainOn = DrainTrigger.parse(
           speaker?.env?.first { $0.name == ExtensionVariable.drainOn }?.value ?? "")
         ignoresExclusionLabel = containers.hasFlag("ignore-exclude-lb")
+        speakerPlacement.nodeSelector = daemonSet.spec?.template.spec.nodeSelector
+        speakerPlacement.affinity = daemonSet.spec?.template.spec.affinity
       }
       all.append(
         Component(

@@ -9,6 +9,8 @@ package struct UnavailableWebhook: Sendable, Hashable {
   package var unconvertibleKinds: [String] = []
   /// Whether the Service has ready Pods, but a dry run showed that the API server cannot call them.
   package var isUnreachable = false
+  /// The nodes of the ready Pods that the API server cannot call, sorted by name.
+  package var nodes: [String] = []
   /// The name of the Deployment that should run the webhook's Pods, or nil if none was found.
   package var deployment: String?
   /// The Deployment's desired number of replicas.

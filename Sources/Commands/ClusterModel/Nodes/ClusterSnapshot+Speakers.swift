@@ -51,11 +51,16 @@ extension ClusterSnapshot {
     }
   }
 
-  /// The nodes without a speaker Pod, sorted by name. Empty if the Pods cannot be read.
+  /// The nodes that match the speakers' node selector and affinity, sorted by name.
+  package var nodesSelectedForSpeakers: [Node] {
+    knownNodes.filter { components?.speakerPlacement.fits($0) ?? true }
+  }
+
+  /// The selected nodes without a speaker Pod, sorted by name. Empty if the Pods cannot be read.
   package var nodesWithoutSpeakerPod: [Node] {
     guard let speakers else { return [] }
     let covered = Set(speakers.compactMap(\.spec?.nodeName))
-    return knownNodes.filter { !covered.contains($0.metadata.name) }
+    return nodesSelectedForSpeakers.filter { !covered.contains($0.metadata.name) }
   }
 
   /// Returns the state of the newest speaker Pod on a node.

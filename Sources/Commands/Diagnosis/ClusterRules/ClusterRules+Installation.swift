@@ -184,10 +184,10 @@ extension ClusterRules {
     }
   }
 
-  /// Reports nodes that have no speaker because of the DaemonSet's node selector or tolerations.
+  /// Reports nodes that match the DaemonSet's node selector and affinity, but whose taints it does not tolerate.
   func speakerCoverageProblems() -> [Finding] {
     guard let nodes = cluster.nodes, let component = cluster.components?[.speaker],
-      0 < component.desiredCount, component.desiredCount < nodes.count,
+      0 < component.desiredCount, component.desiredCount < cluster.nodesSelectedForSpeakers.count,
       let first = cluster.nodesWithoutSpeakerPod.first
     else { return [] }
     let uncovered = cluster.nodesWithoutSpeakerPod.map(\.metadata.name)
@@ -202,7 +202,7 @@ extension ClusterRules {
         message,
         advice: [
           .nextStep(
-            "if these nodes should announce addresses, adjust the speaker's tolerations or node selector",
+            "add tolerations if these nodes should announce addresses, or exclude them with the speaker's node selector",
             command: editSpeakersCommand(daemonSet: component.objectName))
         ], affects: uncovered.map { .node($0) })
     ]

@@ -115,9 +115,19 @@ extension ClusterRules {
     }
     return findings.groups { $0.finding.withoutText }.map { _, reports in
       let (node, finding) = reports[0]
-      return Finding(
+      let nodes = reports.map(\.node)
+      var problem = Finding(
         .warning, finding.reason, finding.address.map { .address($0) } ?? .node(node),
-        finding.message + reports.map(\.node).alsoAffectedSuffix, advice: finding.advice)
+        finding.message + nodes.alsoAffectedSuffix, advice: finding.advice)
+      guard problem.reason == .forwardingDisabled else { return problem }
+      problem.affects = nodes.map { .node($0) }
+      // This finding replaces those of the webhooks on its nodes, so it takes over their severity.
+      for webhook in cluster.unavailableWebhooks where webhook.nodes.contains(where: nodes.contains)
+      {
+        problem.message += "; \(webhook.unreachableMessage)"
+        if !webhook.rejectedKinds.isEmpty { problem.state = .failed }
+      }
+      return problem
     }
   }
 
@@ -160,7 +170,7 @@ extension ClusterRules {
       Finding(
         state, .speakersPartitioned, .node(node),
         "the speaker on \(node) sees only \(count) of at least \(speakers.count) speakers",
-        advice: [cluster.allowGossipAdvice], affects: [.speaker(node: node), .gossip])
+        advice: [cluster.gossipPortAdvice], affects: [.speaker(node: node), .gossip])
     }
     while let (node, others) = pairs.max(by: { ($0.value.count, $1.key) < ($1.value.count, $0.key) }
     ),
@@ -183,7 +193,7 @@ extension ClusterRules {
       problems.append(
         Finding(
           state, .speakersPartitioned, .node(node), message,
-          advice: suspects + [cluster.allowGossipAdvice],
+          advice: suspects + [cluster.gossipPortAdvice],
           affects: ([node] + list).map { .speaker(node: $0) } + [.gossip]))
     }
     return problems
@@ -238,9 +248,9 @@ extension ClusterRules {
 }
 
 extension ClusterSnapshot {
-  /// Advice to allow gossip traffic between the nodes.
-  var allowGossipAdvice: Advice {
+  /// Advice for speakers that cannot reach each other. A firewall is only one of the possible causes.
+  var gossipPortAdvice: Advice {
     .nextStep(
-      "allow TCP and UDP port \(gossipPort) (memberlist) between the nodes")
+      "check that the nodes can reach each other on TCP and UDP port \(gossipPort) (memberlist)")
   }
 }

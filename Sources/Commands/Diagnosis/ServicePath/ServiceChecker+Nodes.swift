@@ -210,7 +210,7 @@ extension ServiceChecker {
       return Finding(
         at: .owner, .failed, .multipleOwners,
         "\(names.formattedList()) are announcing the Service at the same time",
-        advice: [commands.checkGossipAdvice, cluster.allowGossipAdvice],
+        advice: [commands.checkGossipAdvice, cluster.gossipPortAdvice],
         headline: "more than one node is announcing \(formattedAddresses)")
     }
     guard owners.nodes.count == 1 else {

@@ -188,11 +188,10 @@ extension ServiceChecker {
     if let (pod, labels) = likelyIntendedSelector(for: selector) {
       let patch = commands.patch(service: service.name, ["spec": ["selector": .strings(labels)]])
       check.message += "; Pod \(pod.metadata.name) has \(labels.selectorText)"
-      check.advice = [
-        .command(
-          patch, fixesProblem: pod.isReady,
-          otherwise: "select that Pod, and find out why it is not ready")
-      ]
+      // A similar label may belong to another application, while the Service's own Pods are not running.
+      var step = "if the Service is meant for that Pod, select it"
+      if !pod.isReady { step += ", and find out why it is not ready" }
+      check.advice = [.nextStep(step, command: patch)]
     }
     return check
   }
