@@ -13,7 +13,7 @@ package struct PlanCommand: AsyncParsableCommand {
     abstract:
       "Preview how a configuration change, a node drain or a migration would affect Services.",
     discussion: """
-      Changes no configuration and no workload.
+      Changes no configuration and no workload. Objects that the files omit are assumed to stay, unless you name them with --delete.
 
       Exits with 0 if the change is safe, 2 if it is disruptive, and 1 if it is not verified or an error occurs. A change \
       is disruptive if a Service would lose or change its address, if an announcement would fail, or if an object would \
@@ -121,8 +121,8 @@ package struct PlanCommand: AsyncParsableCommand {
     if migrate { return try await showMigrationReport() }
     if let drain { return try await showDrainPlan(of: drain) }
     let report = try await cluster.exitingOnError {
-      let changes = try readChanges()
-      return try await cluster.makeInspector(commandName: "plan").plan(changes)
+      let (changes, secrets) = try readChanges()
+      return try await cluster.makeInspector(commandName: "plan").plan(changes, secrets: secrets)
     }
     let text = report.text(.standardOutput(), isWide: output == .wide)
     print(try output.render(text: text, json: report.json), terminator: "")
@@ -161,25 +161,30 @@ package struct PlanCommand: AsyncParsableCommand {
     if !plan.isVerified { try failUnlessAllowed() }
   }
 
-  private func readChanges() throws -> [ConfigurationChange] {
+  private func readChanges() throws -> ([ConfigurationChange], [Secret]) {
     var changes: [ConfigurationChange] = []
+    var secrets: [Secret] = []
     for path in filename {
       let text = try readText(path)
       changes += try ConfigurationChange.changes(manifest: text)
-      for object in try JSONValue.objects(manifest: text) where object.declaresHelmRelease {
+      let objects = try JSONValue.objects(manifest: text)
+      secrets += objects.filter { $0["kind"] == "Secret" }.compactMap {
+        try? $0.decode(Secret.self)
+      }
+      for object in objects where object.declaresHelmRelease {
         let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
         writeToStandardError(
           "warning: \(path): skipping \(object["kind"]?.stringValue ?? "") \(name): cannot preview a Helm release; pass the rendered manifests instead"
         )
       }
     }
-    guard !changes.isEmpty || !delete.isEmpty else {
+    guard !changes.isEmpty || !secrets.isEmpty || !delete.isEmpty else {
       throw ConfigurationChangeError.noConfiguration
     }
     for object in delete {
       let parts = object.split(separator: "/").map(String.init)
       changes.append(.delete(kind: parts[0], name: parts[1]))
     }
-    return changes
+    return (changes, secrets)
   }
 }

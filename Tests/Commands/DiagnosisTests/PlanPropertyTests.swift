@@ -228,6 +228,7 @@ struct PlanPropertyTests {
     ("L2Advertisement/gold: interfaces: [eno1]", true, AssignmentPlan.Change.Kind.notAnnounced),
     ("L2Advertisement/gold: interfaces: [eno1]", false, .notVerified),
     ("BGPPeer/router-a: \(peer), password: other", true, .notVerified),
+    ("BGPAdvertisement/gold: communities: ['65535:666']", true, .notVerified),
     ("BGPAdvertisement/gold", true, .notAnnounced),
     ("MetalLB/metallb: bgpBackend: frr", true, .notVerified),
     ("MetalLB/metallb", false, .notAnnounced),
@@ -237,6 +238,24 @@ struct PlanPropertyTests {
   ) throws {
     let site = try Self.site(seed: text.hasPrefix("BGP") ? 1 : 0, isHealthy: true)
     #expect(try Self.plan(text, on: site, canQuery: canQuery).plan.changes.map(\.kind) == [kind])
+  }
+
+  @Test func `A lost router is redundant only if another one in its AS keeps the route`() throws {
+    let site = try Self.site(seed: 1, isHealthy: true)
+    #expect(try Self.plan("BGPPeer/router-a", on: site).isVerified)
+    let other = "BGPPeer/router-b: myASN: 64500, peerASN: 64512, peerAddress: 10.0.0.2, vrf: red"
+    let separate = try site.applying(Self.applying([other], to: site.snapshot))
+    #expect(try !Self.plan("BGPPeer/router-a", on: separate).isVerified)
+  }
+
+  @Test func `A new password in a Secret is not verified`() throws {
+    let site = try Self.site(seed: 1, isHealthy: true)
+    let peer = "BGPPeer/router-a: \(Self.peer), passwordSecret: {name: bgp}"
+    var state = try Self.state(
+      of: site.applying(Self.applying([peer], to: site.snapshot)), canQuery: true)
+    #expect(try PlanReport([], to: state).isVerified)
+    state.changedSecrets = ["bgp"]
+    #expect(try !PlanReport([], to: state).isVerified)
   }
 
   @Test func `The changes cover every kind that a plan accepts`() {

@@ -148,6 +148,7 @@ struct SimulatedSite {
         var session = ShopCluster.session(
           isEstablished(peer, on: node) ? .established : .active, on: node)
         session.status?.peer = peer.name
+        session.status?.vrf = peer.vrf
         return session
       }
     }

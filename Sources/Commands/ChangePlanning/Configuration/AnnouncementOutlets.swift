@@ -38,16 +38,13 @@ struct AnnouncementOutlets {
 }
 
 extension ClusterState {
-  /// Returns whether the speakers are responsible for a Service's load balancer class.
-  func handles(_ service: Service, in configuration: ValidatedConfiguration) -> Bool {
-    service.hasClass(loadBalancerClass) || configuration.announcesOtherClassService(service)
-  }
-
   /// Returns the outlets for the current addresses of a Service. Node selectors are not evaluated.
   func outlets(of service: Service, in configuration: ValidatedConfiguration) -> AnnouncementOutlets
   {
     var outlets = AnnouncementOutlets()
-    guard handles(service, in: configuration), !sources.areSpeakersDisabled else { return outlets }
+    let isHandled =
+      service.hasClass(loadBalancerClass) || configuration.announcesOtherClassService(service)
+    guard isHandled, !sources.areSpeakersDisabled else { return outlets }
     for address in service.ingressIPs.compactMap({ IPAddress($0) }) {
       guard let pool = configuration.pool(containing: address) else { continue }
       for advertisement in pool.l2Advertisements(selecting: service) {

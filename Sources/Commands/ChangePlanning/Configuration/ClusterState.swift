@@ -11,6 +11,8 @@ package struct ClusterState: Sendable {
   /// The endpoints of the Services whose `externalTrafficPolicy` is `Local`.
   package var endpoints: [NamespacedName: UsableEndpoints]
   package var readiness = NodeReadiness()
+  /// The names of the Secrets in which the change sets another password, or whose current password is unknown.
+  package var changedSecrets: Set<String> = []
   /// The controller's load balancer class. If empty, the controller handles Services that have no class.
   package private(set) var loadBalancerClass: String
 

@@ -33,7 +33,7 @@ package struct PlanReport: Sendable {
       areSpeakersDisabled: state.sources.areSpeakersDisabled)
     problems = new.problems.filter { !old.problems.contains($0) }.map(\.description)
     warnings = new.warnings.filter { !old.warnings.contains($0) }.map(\.description)
-    if !state.sources.areSpeakersDisabled { addLostAnnouncements(from: state, old, to: after, new) }
+    addLostAnnouncements(from: state, old, to: after, new)
     plan.addAnnouncementChanges(
       of: state.services, before: old.configuration, after: new.configuration
     ) { service in
@@ -62,6 +62,7 @@ package struct PlanReport: Sendable {
   ) {
     let current = state.side(with: old)
     var next = after.side(with: new)
+    next.changedSecrets = state.changedSecrets
     next.view.apply(changeFrom: state.cluster.metalLB, to: after.cluster.metalLB)
     let unpredictableFields =
       after.cluster.metalLB.map {
@@ -71,18 +72,19 @@ package struct PlanReport: Sendable {
       from: current, to: next, endpoints: state.endpoints, readiness: state.readiness)
     var changes: [NamespacedName: (AssignmentPlan.Change.Kind, String)] = [:]
     var lostPeers: Set<String> = []
-    for service in state.services where state.handles(service, in: old.configuration) {
+    // A Service that no advertisement selects has nothing to lose.
+    for service in state.services
+    where state.outlets(of: service, in: old.configuration).summary != nil {
       let layer2 = forecast.layer2Outcome(of: service)
       let bgp = forecast.bgpOutcome(of: service)
       lostPeers.formUnion(bgp.lostPeers)
       let isAnnounced = layer2 != .unused || bgp.outcome != .unused
       let name = service.namespacedName
-      let wasSelected = state.outlets(of: service, in: old.configuration).summary != nil
       let isSelected = after.outlets(of: service, in: new.configuration).summary != nil
       switch [layer2, bgp.outcome].worst {
       case .broken(let reason): changes[name] = (.notAnnounced, reason)
       case .unverified(let reason): changes[name] = (.notVerified, reason)
-      case _ where wasSelected && !isSelected:
+      case _ where !isSelected:
         changes[name] = (.notAnnounced, "no advertisement would select the Service")
       case .ended:
         let way = layer2 == .ended ? "in layer 2 mode" : "over BGP"

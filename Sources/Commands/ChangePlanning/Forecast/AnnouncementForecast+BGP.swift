@@ -25,6 +25,7 @@ extension AnnouncementForecast {
         advertisements.contains { new in
           new.aggregationLength(for: address.family) == old.aggregationLength(for: address.family)
             && old.communities.allSatisfy(new.communities.contains)
+            && new.communities.filter(\.restrictsRoute).allSatisfy(old.communities.contains)
             && old.extendedCommunities.allSatisfy(new.extendedCommunities.contains)
         }
       }
@@ -76,7 +77,15 @@ extension AnnouncementForecast {
         }
         if !isUnchanged { outcomes.append(outcome(ofRelyingOn: successors, insteadOf: routes)) }
       }
-      if !lost.isEmpty { outcomes.append(outcome(ofRelyingOn: next, insteadOf: current)) }
+      for (name, routes) in lost.groups(by: \.peer.name) {
+        // Only a router in the same network can be expected to serve the same clients.
+        let peer = routes[0].peer
+        let spares = next.filter { $0.peer.peerASN == peer.peerASN && $0.peer.vrf == peer.vrf }
+        outcomes.append(
+          spares.isEmpty
+            ? .unverified("\(name) would lose the route, and no other peer in its AS would have it")
+            : outcome(ofRelyingOn: spares, insteadOf: current))
+      }
     }
     return (outcomes.worst, lostPeers)
   }
@@ -92,7 +101,11 @@ extension AnnouncementForecast {
     var routes: [Route] = []
     for (node, names) in eligibility.peersByNode.sorted(by: { $0.key < $1.key }) {
       let labels = side.view.nodes[node]?.labels ?? [:]
-      for peer in side.cluster.configuration.peers where names.contains(peer.name) {
+      for var peer in side.cluster.configuration.peers where names.contains(peer.name) {
+        // No current session has these settings.
+        if peer.passwordSecret.map(side.changedSecrets.contains) == true {
+          peer.passwordSecret = ""
+        }
         let applicable = advertisements.filter {
           $0.selectsNode(labels: labels) && $0.selectsPeer(peer.name)
         }
@@ -144,6 +157,17 @@ extension AnnouncementForecast {
       }
       return outcome(ofMovingTo: route.node)
     }.best ?? .safe
+  }
+}
+
+extension BGPCommunity {
+  /// Whether routers commonly drop or confine a route with this community, such as NO_EXPORT (RFC 1997) or BLACKHOLE
+  /// (RFC 7999).
+  fileprivate var restrictsRoute: Bool {
+    switch self {
+    case .standard(let first, let second): first == 65_535 || second == 666
+    case .large: false
+    }
   }
 }
 

@@ -13,6 +13,8 @@ struct AnnouncementForecast {
   struct Side {
     var cluster: ClusterSnapshot
     var view: ClusterView
+    /// The names of the Secrets whose BGP password may differ from the one in use.
+    var changedSecrets: Set<String> = []
   }
 
   /// The effect of the change on one protocol of one Service.
