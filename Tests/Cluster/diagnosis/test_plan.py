@@ -11,7 +11,7 @@ from harness.oracle import eventually
 from harness.traffic import fetch, wait_until_serving
 from harness.waiting import wait_until
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.lab(nodes=2)]
 
 
 def on_node(node):
