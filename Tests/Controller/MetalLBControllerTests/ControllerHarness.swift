@@ -3,6 +3,7 @@ import CoreMetrics
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
+import KubernetesYAML
 import Logging
 import MetalLBAPI
 import PrometheusMetrics
@@ -140,6 +141,28 @@ func withHarness<Result: Sendable>(
     return try await body(
       ControllerHarness(
         cluster: cluster, loadBalancerClass: "test.metallb.io/\(cluster.namespace)"))
+  }
+}
+
+/// Runs `body` with an exclusive cluster in which one field accepts any value, so that objects can be undecodable.
+func withHarness(
+  loosening field: [String], of kind: ResourceKind, nodes: [String] = [],
+  _ body: (ControllerHarness) async throws -> Void
+) async throws {
+  let definitions = try CustomResourceDefinitions.yaml.map { plural, text in
+    guard plural == kind.plural else { return text }
+    var definition = try JSONValue(yaml: text)
+    var versions = definition[path: ["spec", "versions"]]?.arrayValue ?? []
+    let path = ["schema", "openAPIV3Schema"] + field.flatMap { ["properties", $0] }
+    versions[0][path: path] = ["x-kubernetes-preserve-unknown-fields": true]
+    definition[path: ["spec", "versions"]] = .array(versions)
+    return try definition.yamlText()
+  }
+  try await withTestCluster(isExclusive: true, crds: definitions) { cluster in
+    for name in nodes {
+      _ = try await cluster.client.create(Node(metadata: ObjectMeta(name: name)))
+    }
+    try await body(ControllerHarness(cluster: cluster, loadBalancerClass: "test.metallb.io/test"))
   }
 }
 

@@ -120,6 +120,43 @@ private final class RecordingEndpoint: FloatingIPClient {
       L2Advertisement(metadata: ObjectMeta(name: "gold", namespace: namespace), spec: spec))
   }
 
+  @Test(.needsExclusiveCluster)
+  func `An address does not move back to an old owner while the new owner's status is undecodable`()
+    async throws
+  {
+    let kind = ServiceL2Status.resource
+    try await withHarness(
+      loosening: ["status", "interfaces"], of: kind, nodes: ["node1", "node2"]
+    ) { harness in
+      let namespace = harness.cluster.namespace
+      try await createPoolWithHook(in: harness)
+      _ = try await createLayer2Status("web", from: "node1", in: harness)
+      // Creation times have a resolution of one second.
+      try await Task.sleep(for: .seconds(1))
+      var owner = try await createLayer2Status("web", from: "node2", in: harness)
+      owner.metadata.labels = [
+        StatusLabel.serviceName: "web", StatusLabel.serviceNamespace: namespace,
+      ]
+      let name = try await harness.client.update(owner).metadata.name
+      @Sendable func setInterfaces(_ value: JSONValue) async throws {
+        _ = try await harness.client.patch(
+          kind, name, namespace: namespace, .merge(["status": ["interfaces": value]]),
+          subresource: "status")
+      }
+      try await setInterfaces(7)
+      let endpoint = RecordingEndpoint()
+      try await harness.withController(endpoint: endpoint) {
+        try await harness.createService("web")
+        _ = try await harness.waitForEvent("IPAllocated", on: "web")
+        try await harness.cluster.eventually(IPAddressPool.self, "gold") {
+          $0?.status?.assignedIPv4 == 1
+        }
+        try await setInterfaces(.null)
+        #expect(await endpoint.nextCall()?.node == "node2")
+      }
+    }
+  }
+
   @Test func `Retries continue when another Service stops sharing the address`() async throws {
     try await withHarness(nodes: ["node1", "node2"]) { harness in
       try await createPoolWithHook(in: harness)

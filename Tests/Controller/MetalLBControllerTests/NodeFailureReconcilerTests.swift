@@ -58,6 +58,48 @@ import Timekeeping
     return false
   }
 
+  @Test(.needsExclusiveCluster)
+  func `A speaker with an undecodable report does not lower the majority`() async throws {
+    let kind = ConfigurationState.resource
+    let nodes = ["w1", "w2", "w3", "w4"]
+    try await withHarness(loosening: ["status", "extensions", "deadNodes"], of: kind, nodes: nodes)
+    { harness in
+      let namespace = harness.cluster.namespace
+      for node in nodes {
+        let labels = [StatusLabel.componentType: "speaker"]
+        _ = try await harness.client.create(
+          ConfigurationState(
+            metadata: ObjectMeta(name: "speaker-\(node)", namespace: namespace, labels: labels)))
+      }
+      _ = try await harness.client.patch(
+        kind, "speaker-w4", namespace: namespace,
+        .merge(["status": ["extensions": ["deadNodes": 7]]]), subresource: "status")
+      let endpoints = [
+        try await createPod("web-1", on: "w1", harness),
+        try await createPod("web-2", on: "w2", harness),
+      ]
+      let metadata = ObjectMeta(
+        name: "web", namespace: namespace, labels: [EndpointSlice.serviceNameLabel: "web"])
+      _ = try await harness.client.create(
+        EndpointSlice(metadata: metadata, addressType: "IPv4", endpoints: endpoints))
+      try await harness.withController(harness.options { $0.marksDeadNodePods = true }) {
+        try await harness.createPool("gold", ["203.0.113.1"])
+        try await harness.createService("started")
+        _ = try await harness.waitForEvent("IPAllocated", on: "started")
+        try await reportDeadNodes(["w1"], by: ["w2", "w3"], in: harness)
+        #expect(try await !becomesNotReady("web-1", withinSeconds: 3, in: harness))
+        // Repeat the reports, because they are ignored if they were made before the reconciler had synced.
+        try await reportDeadNodes([], by: ["w2", "w3"], in: harness)
+        for _ in 0..<3 {
+          try await reportDeadNodes(["w1"], by: ["w2", "w3", "w4"], in: harness)
+          if try await becomesNotReady("web-1", withinSeconds: 10, in: harness) { return }
+          try await reportDeadNodes([], by: ["w2", "w3", "w4"], in: harness)
+        }
+        Issue.record("three of four speakers are a majority")
+      }
+    }
+  }
+
   @Test func `Pods on a dead node become not ready, and their Services get events`() async throws {
     try await withHarness(nodes: ["w1", "w2", "w3"]) { harness in
       let namespace = harness.cluster.namespace

@@ -2,7 +2,6 @@ import ClusterConfiguration
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
-import KubernetesYAML
 import LabCluster
 import Testing
 
@@ -71,17 +70,9 @@ import Testing
   func `An undecodable pool is reported, keeps its addresses and blocks no other pool`()
     async throws
   {
-    let definitions = try CustomResourceDefinitions.yaml.map { plural, text in
-      guard plural == IPAddressPool.resource.plural else { return text }
-      var definition = try JSONValue(yaml: text)
-      var versions = definition[path: ["spec", "versions"]]?.arrayValue ?? []
-      let spec = ["schema", "openAPIV3Schema", "properties", "spec", "properties"]
-      versions[0][path: spec + ["avoidBuggyIPs"]] = ["type": "string"]
-      definition[path: ["spec", "versions"]] = .array(versions)
-      return try definition.yamlText()
-    }
-    try await withTestCluster(isExclusive: true, crds: definitions) { cluster in
-      let harness = ControllerHarness(cluster: cluster, loadBalancerClass: "test.metallb.io/test")
+    try await withHarness(loosening: ["spec", "avoidBuggyIPs"], of: IPAddressPool.resource) {
+      harness in
+      let cluster = harness.cluster
       @Sendable func setField(_ value: JSONValue) async throws {
         _ = try await cluster.client.patch(
           IPAddressPool.resource, "gold", namespace: cluster.namespace,

@@ -1,3 +1,4 @@
+import ClusterConfiguration
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -53,6 +54,45 @@ struct UnreadableInputTests {
       try await fixture.withOperator {
         try await fixture.eventuallyPool("other", accepted: "True", reason: "Accepted")
         #expect(try await !config(fixture).contains("loser"))
+      }
+    }
+  }
+
+  @Test(.faultInjection)
+  func `A conflict mark stays while its winner cannot be read`() async throws {
+    try await withOperatorFixture { fixture in
+      /// Creates a pool that has been edited since it lost a conflict, and is now ready.
+      func createPool(_ name: String, lostTo winner: String) async throws {
+        var metadata = ObjectMeta(name: name, namespace: fixture.namespace)
+        metadata.annotations[LostConflictMark.annotation] = winner
+        var pool = try await fixture.client.create(
+          IPAddressPool(metadata: metadata, spec: .init(addresses: ["192.0.2.0/28"])))
+        pool.spec.autoAssign = false
+        _ = try await fixture.client.update(pool)
+        let ready = Condition(
+          type: "Ready", status: .true, observedGeneration: 2,
+          lastTransitionTime: Timestamp(seconds: 1), reason: "Accepted", message: "")
+        _ = try await fixture.client.patch(
+          IPAddressPool.resource, name, namespace: fixture.namespace,
+          .merge(["status": ["conditions": try JSONValue(encoding: [ready])]]),
+          subresource: "status")
+      }
+      // Without a controller, the operator would replace the conditions.
+      try await fixture.createMetalLB()
+      try await createPool("loser", lostTo: "AddressPool/winner")
+      try await createPool("other", lostTo: "IPAddressPool/deleted")
+      let fault = try fixture.cluster.inject(.status(403), ["addresspools"])
+      try await fixture.withOperator {
+        try await fixture.cluster.eventually(IPAddressPool.self, "other") {
+          $0?.metadata.conflictWinners == []
+        }
+        let loser = try await fixture.client.get(
+          IPAddressPool.self, "loser", namespace: fixture.namespace)
+        #expect(loser.metadata.conflictWinners == ["AddressPool/winner"])
+        _ = fault.remove()
+        try await fixture.cluster.eventually(IPAddressPool.self, "loser", within: .seconds(90)) {
+          $0?.metadata.conflictWinners == []
+        }
       }
     }
   }
