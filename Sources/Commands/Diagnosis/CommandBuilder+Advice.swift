@@ -73,7 +73,7 @@ extension CommandBuilder {
   /// Returns advice to rename a misspelled annotation, or to edit the Service if that is not possible.
   func correctionAdvice(for warning: AnnotationWarning, of service: Service) -> Advice {
     let value = service.metadata.annotations[warning.key] ?? ""
-    // Nobody could review the command if its value had to be escaped.
+    // A command with an escaped value would be too hard to review before pasting.
     let rename = warning.replacement.map {
       kubectl(
         "annotate service \(service.metadata.name) \(warning.key)- \($0)=\(value)",

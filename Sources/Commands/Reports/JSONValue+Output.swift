@@ -38,7 +38,7 @@ extension JSONValue {
   }
 
   /// Returns the value with every string and key transformed.
-  func mappingStrings(_ transform: (String) -> String) -> JSONValue {
+  package func mappingStrings(_ transform: (String) -> String) -> JSONValue {
     switch self {
     case .string(let text): .string(transform(text))
     case .array(let items): .array(items.map { $0.mappingStrings(transform) })

@@ -184,7 +184,7 @@ struct PlanPropertyTests {
       guard let changed = try? Self.applying([text], to: site.snapshot) else { continue }
       let report = try Self.plan(text, on: site, canQuery: canQuery)
       guard !report.isDisruptive, report.isVerified else { continue }
-      // An additional protocol endangers nothing, so it is approved even if no speaker can tell whether it will work.
+      // Adding a protocol does not affect existing clients, so the plan approves it without querying the speakers.
       let isUncheckedAddition = !canQuery && report.plan.changes.map(\.kind) == [.newlyAnnounced]
       expectNoNewFailure(
         from: site, to: site.applying(changed), text, asksExplain: !isUncheckedAddition)

@@ -172,8 +172,8 @@ extension BGPCommunity {
 }
 
 extension ConfiguredPeer {
-  /// The peer without the settings that cannot keep a session from being established or from carrying traffic. A field
-  /// that is not listed here counts as a risk.
+  /// The peer without the settings that cannot keep a session from being established or from carrying traffic. A change
+  /// to any other field is treated as a new session.
   fileprivate var sessionSettings: ConfiguredPeer {
     var peer = self
     peer.nodeSelectors = []

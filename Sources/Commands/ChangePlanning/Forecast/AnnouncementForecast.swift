@@ -24,9 +24,9 @@ struct AnnouncementForecast {
     case safe
     /// The protocol works before the change, and no advertisement selects the Service afterward.
     case ended
-    /// The payload says what could not be checked.
+    /// The effect cannot be predicted, for the given reason.
     case unverified(String)
-    /// The payload says why the announcement would fail.
+    /// The announcement would fail, for the given reason.
     case broken(String)
   }
 

@@ -152,7 +152,7 @@ package struct DrainPlan: Sendable {
     }
   }
 
-  /// Whether the drain leaves an address without a working node, for some time or for good.
+  /// Whether the drain leaves an address without a working node, temporarily or permanently.
   package var isDisruptive: Bool { rows.contains { $0.nextNodes.isEmpty || $0.fails } }
 
   package var progress: Progress {

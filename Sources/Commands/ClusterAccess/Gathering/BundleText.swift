@@ -1,4 +1,5 @@
 import KubernetesAPI
+import Reports
 
 /// Makes free text, such as a message or a line of a log, safe to share and to print.
 ///
@@ -22,15 +23,7 @@ enum BundleText {
   }
 
   /// Applies ``line(_:)`` to each string and each key, so that none of them spans lines in YAML.
-  static func strings(in value: JSONValue) -> JSONValue {
-    switch value {
-    case .string(let text): .string(line(text))
-    case .array(let items): .array(items.map { strings(in: $0) })
-    case .object(let members):
-      .object(JSONObject(members.map { (line($0.key), strings(in: $0.value)) }))
-    case .null, .bool, .integer, .double: value
-    }
-  }
+  static func strings(in value: JSONValue) -> JSONValue { value.mappingStrings(line) }
 
   /// Returns the scheme and the host of a URL. The user information, the path and the query can each contain a token.
   static func origin(ofURL url: String) -> String {

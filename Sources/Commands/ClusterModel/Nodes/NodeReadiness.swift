@@ -3,7 +3,7 @@ package struct NodeReadiness: Sendable {
   package enum State: Sendable, Hashable {
     /// The node's speaker has just responded, and no rule has a finding about the node.
     case confirmed
-    /// The payload says why the node could not be confirmed.
+    /// The state of the node is unknown, for the given reason.
     case unconfirmed(String)
     /// The payload describes the failure.
     case faulty(String)
