@@ -38,7 +38,7 @@ enum ControllerPresence: Sendable, Hashable {
     case .absent:
       status.record(.unserved, generation: generation, now: now)
       // Nothing would update the count of a BGPPeer's sessions.
-      status.conditions?.removeAll { $0.type == "SessionsEstablished" }
+      status.conditions?.removeAll { $0.type == BGPPeer.sessionsCondition }
     }
     return status
   }

@@ -43,13 +43,12 @@ extension InstallationPlan {
 
   /// Returns whether the controller belongs to another installation, or the rollout that replaces its Pods is incomplete.
   func isTakingOverController() throws -> Bool {
-    let uncached = try snapshot.unmanagedObject(Deployment.resource, ComponentName.controller)
-    // The cache also lacks this operator's own controller for a moment after it was unreadable.
-    if let uncached, uncached.metadata.labels[Inventory.label] == nil { return true }
-    let cached = snapshot.deployments[ComponentName.controller]
-    guard let controller = try cached ?? uncached?.value.decode(Deployment.self) else {
-      return false
-    }
+    let name = ComponentName.controller
+    if try snapshot.unmanagedObject(Deployment.resource, name) != nil { return true }
+    let controller =
+      try snapshot.deployments[name]
+      ?? snapshot.metalLBObject(Deployment.resource, name)?.value.decode(Deployment.self)
+    guard let controller else { return false }
     let stopsOldPodsFirst = controller.spec?.strategy?[path: ["rollingUpdate", "maxSurge"]] == 0
     return stopsOldPodsFirst && !LiveWorkload(controller).isRolledOut
   }

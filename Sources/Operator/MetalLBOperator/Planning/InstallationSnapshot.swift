@@ -131,16 +131,22 @@ struct InstallationSnapshot: Sendable {
     daemonSets[name].map { LiveWorkload($0) } ?? deployments[name].map { LiveWorkload($0) }
   }
 
-  /// Returns a MetalLB object that another installation created.
+  /// Returns a MetalLB object, whether this operator or another installation created it.
+  func metalLBObject(_ kind: ResourceKind, _ name: String) throws -> LiveObject? {
+    try objects[key(kind, name)]
+      ?? storedObject(key(kind, name)).flatMap { $0.isMarkedAsMetalLB ? $0 : nil }
+  }
+
+  /// Returns a MetalLB object that another installation created. The label decides, because the cache can also lack this
+  /// operator's own objects.
   func unmanagedObject(_ kind: ResourceKind, _ name: String) throws -> LiveObject? {
-    guard objects[key(kind, name)] == nil else { return nil }
-    return try storedObject(key(kind, name)).flatMap { $0.isMarkedAsMetalLB ? $0 : nil }
+    try metalLBObject(kind, name).flatMap { $0.metadata.labels[Inventory.label] == nil ? $0 : nil }
   }
 
   /// Returns the DaemonSet of the running speakers, whether this operator or a previous installation created it.
   func runningSpeakers() throws -> DaemonSet? {
     try daemonSets[ComponentName.speaker]
-      ?? unmanagedObject(DaemonSet.resource, ComponentName.speaker)?.value.decode(DaemonSet.self)
+      ?? metalLBObject(DaemonSet.resource, ComponentName.speaker)?.value.decode(DaemonSet.self)
   }
 
   /// Returns whether the operator manages the speakers' SCC on OpenShift, which the manifest for Kubernetes does not permit.

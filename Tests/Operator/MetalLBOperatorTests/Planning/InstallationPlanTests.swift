@@ -40,6 +40,24 @@ import Testing
     #expect(maxSurge() == nil)
   }
 
+  @Test func `An object that only the cache lacks is not taken for another installation's`() throws
+  {
+    // A takeover would be blocked by these changes, because they lose settings.
+    try fixture.update(["logLevel": "debug", "nodeSelector": ["rack": "a"]])
+    try fixture.install()
+    try fixture.update(["logLevel": "info", "nodeSelector": ["rack": "b"]])
+    let installed = fixture.objects
+    try fixture.reconcile()
+    let expected = fixture.objects.mapValues { $0.value["spec"] }
+    for key in installed.keys {
+      fixture.objects = installed
+      var snapshot = try fixture.snapshot()
+      try snapshot.setObject(nil, for: key)
+      try fixture.reconcile(from: snapshot)
+      #expect(fixture.objects.mapValues { $0.value["spec"] } == expected, "\(key)")
+    }
+  }
+
   @Test(arguments: [false, true])
   func `The gossip Secret is created before the workloads, unless it exists`(exists: Bool) throws {
     let secret = ObjectName.memberlistSecret
