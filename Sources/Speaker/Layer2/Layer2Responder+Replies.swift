@@ -110,8 +110,10 @@ extension Layer2Responder {
       return .ignored(error)
     }
     // RFC 4861 §7.2.4: Override is set, because this node replies for its own address and not as a proxy.
+    // GRUB files an advertisement under its source address, and OVN's port security drops it unless that address is
+    // allowed. A reply for another node keeps the link-local source, so that no switch binds the address to this port.
     NeighborAdvertisement(
-      source: linkLocalAddress,
+      source: owner == interface.macAddress ? solicitation.target : linkLocalAddress,
       destination: isDuplicateAddressDetection ? .allNodes : solicitation.source,
       isSolicited: !isDuplicateAddressDetection, isOverride: true, target: solicitation.target,
       targetLinkLayerAddress: owner

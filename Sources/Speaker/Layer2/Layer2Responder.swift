@@ -347,10 +347,10 @@ package struct Layer2Responder: Sendable {
         .v4(.dummy), from: interface, solicitationSource: nil, sender: address)
       return gratuitous + [request.frame]
     case .v6(let address):
-      guard let source = interface.linkLocalAddress else { return [] }
+      guard interface.supports(.ipv6) else { return [] }
       var frame: [UInt8] = []
       NeighborAdvertisement(
-        source: source, destination: .allNodes, isSolicited: false, isOverride: true,
+        source: address, destination: .allNodes, isSolicited: false, isOverride: true,
         target: address, targetLinkLayerAddress: owner
       ).encodeFrame(
         from: owner, to: IPv6Address.allNodes.multicastMACAddress, into: &frame)

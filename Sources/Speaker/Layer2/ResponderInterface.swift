@@ -9,7 +9,7 @@ package struct ResponderInterface: Hashable, Sendable {
   package var hasCarrier: Bool
   /// Whether IPv4 addresses can be announced.
   package var supportsARP: Bool
-  /// The source address of neighbor advertisements. Without one, IPv6 addresses cannot be announced.
+  /// The source address of probes, and of replies for other nodes. Without one, IPv6 addresses cannot be announced.
   package var linkLocalAddress: IPv6Address?
   /// The primary IPv4 addresses, which are the senders of ARP requests. Announcing does not require one.
   package var ipv4Addresses: [InterfaceAddress]

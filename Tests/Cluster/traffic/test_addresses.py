@@ -6,7 +6,9 @@ import pytest
 
 from harness import faults
 from harness.api import metallb_object
+from harness.commands import run
 from harness.installation import advertised_pool
+from harness.lab import node_of
 from harness.traffic import Requests, fetch, wait_until_serving
 from harness.waiting import seconds_until, wait_until
 
@@ -24,6 +26,11 @@ def test_a_requested_address_is_announced_only_after_another_host_releases_it(la
         assert lab.responders(address) == set()
         time.sleep(30)  # Probes that back off would reach their longest interval.
     assert seconds_until(lambda: fetch(address, 0.2, as_new_client=True), "the address is reachable") < 5
+
+
+def test_a_client_that_checks_the_source_of_an_advertisement_resolves_an_ipv6_address(lab, services):
+    """Like GRUB, ndisc6 ignores an advertisement whose source is not its target."""
+    assert node_of(run(["ndisc6", "--quiet", "--single", services.layer2[1], "eth0"]).strip()) in lab.nodes
 
 
 def test_a_service_keeps_an_address_that_another_program_binds(lab, installation, services):

@@ -120,6 +120,7 @@ import Testing
       var expected = try NeighborAdvertisement(
         decoding: theirs.span.bytes.extracting(14..<theirs.count))
       expected.isOverride = true
+      expected.source = expected.target
       #expect(Array(ours.prefix(14)) == Array(theirs.prefix(14)))
       #expect(
         try NeighborAdvertisement(decoding: ours.span.bytes.extracting(14..<ours.count))
@@ -127,7 +128,7 @@ import Testing
     }
   }
 
-  @Test func `Gratuitous frames match the recorded burst, byte for byte`() throws {
+  @Test func `Gratuitous frames match the recorded burst, except for the IPv6 source`() throws {
     let node1 = ResponderInterface(
       index: 4, name: "eth0", macAddress: mac(0x0b),
       linkLocalAddress: try ipv6("fe80::ff:fe00:b"))
@@ -143,8 +144,17 @@ import Testing
       }
       let round = responder.gratuitousFrames(for: .init(address: address, interface: 4))
       #expect(round.count == (type == EthernetHeader.arp ? 3 : 2))
+      let expected = try recorded.map(\.withoutFlowLabel).map { bytes in
+        guard type == EthernetHeader.ipv6 else { return bytes }
+        var advertisement = try NeighborAdvertisement(
+          decoding: bytes.span.bytes.extracting(14..<bytes.count))
+        var frame = Array(bytes.prefix(14))
+        advertisement.source = advertisement.target
+        advertisement.encode(into: &frame)
+        return frame
+      }
       // Upstream does not send the last frame of a round.
-      #expect(recorded.map(\.withoutFlowLabel) == (0..<5).flatMap { _ in round.dropLast() })
+      #expect(expected == (0..<5).flatMap { _ in round.dropLast() })
     }
   }
 
@@ -278,7 +288,7 @@ import Testing
       #expect(
         advertisement
           == NeighborAdvertisement(
-            source: try ipv6("fe80::ff:fe00:d"), destination: try ipv6("fd98::100"),
+            source: try ipv6("fd98::1000"), destination: try ipv6("fd98::100"),
             isSolicited: true, isOverride: true, target: try ipv6("fd98::1000"),
             targetLinkLayerAddress: mac(0x0d)))
     }

@@ -65,6 +65,7 @@ import Testing
     let advertisement = try NeighborAdvertisement(
       decoding: reply.span.bytes.extracting(EthernetHeader.length..<reply.count))
     #expect(advertisement.targetLinkLayerAddress == mac(0x0e))
+    #expect(advertisement.source.isLinkLocal)
   }
 
   @Test func `No gratuitous frames are sent until this node takes over`() throws {

@@ -181,7 +181,7 @@ struct Layer2DaemonNamespaceTests {
           let advertisement = try #require(await frames.nextAdvertisement(for: "fd98::1000"))
           #expect(advertisement.destination == .allNodes)
           #expect(advertisement.isOverride && !advertisement.isSolicited)
-          #expect(advertisement.source.description == "fe80::ff:fe00:d")
+          #expect(advertisement.source == advertisement.target)
         }
       }
       // A frame is counted after it is sent.
