@@ -12,8 +12,8 @@
 /// - `ARCHIVES`: the image archives.
 /// - `HEARTBEAT`: additional lines of kubelet configuration.
 ///
-/// The files `address` and `proxy-mode` in `STATE` may change while the node runs. The kubelet and kube-proxy read them
-/// at startup.
+/// The files `address`, `proxy-mode` and `proxy-settings` (additional lines of configuration) in `STATE` may change
+/// while the node runs. The kubelet and kube-proxy read them at startup.
 enum NodeScript {
   /// The image of the pause container, which holds a Pod's Linux namespaces.
   static let pauseImage = "docker.io/lab/pause:1"
@@ -168,7 +168,7 @@ enum NodeScript {
     detectLocalMode: ClusterCIDR
     conntrack: {maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s}
     healthzBindAddress: 0.0.0.0:10256
-    metricsBindAddress: 127.0.0.1:10249
+    $(cat "$STATE/proxy-settings" 2>/dev/null)
     END
       exec kube-proxy --config "$STATE/proxy.yaml" --v=2
     }

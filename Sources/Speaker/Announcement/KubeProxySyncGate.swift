@@ -12,7 +12,8 @@ package import NetworkAddresses
 /// later moves to another node therefore does not wait again.
 ///
 /// The wait lasts at most 2 seconds. If there is no evidence that kube-proxy has received the change, the change is
-/// assumed to have arrived after 0.5 seconds.
+/// assumed to have arrived after 0.5 seconds. kube-proxy clears conntrack entries only if the endpoints change, so a newly
+/// assigned UDP address accepts no estimate. It also outlasts a `minSyncPeriod` or a known backlog, for up to 11 seconds.
 ///
 /// Only the expensive metrics page shows whether a sync at about the time of the change included it. A change that
 /// arrives during kube-proxy's pause between syncs is certain to be in the next one, so the health page is enough:
@@ -25,6 +26,12 @@ package import NetworkAddresses
 /// ```
 package struct KubeProxySyncGate: Sendable {
   package static let timeout = Duration.seconds(2)
+  /// The longest `minSyncPeriod` that a wait outlasts.
+  private static let longestSyncPeriod = Duration.seconds(10)
+  /// The time for the syncs before and after a pause.
+  private static let syncAllowance = Duration.seconds(1)
+  /// The time for which a metrics page that was too large or too slow is not requested again.
+  private static let metricsBackoff = Duration.seconds(3600)
   /// The time that kube-proxy has to serve one page.
   package static let pageTimeout = Duration.milliseconds(250)
   /// The interval at which kube-proxy is polled while a sync may be in progress.
@@ -51,6 +58,12 @@ package struct KubeProxySyncGate: Sendable {
     /// misses the change.
     var creationTime: ContinuousClock.Instant?
     var isCritical: Bool
+    /// Whether the Service has just been assigned an address, as opposed to an endpoint.
+    var hasNewAddress: Bool
+    /// Whether an early announcement would cut off UDP senders permanently.
+    var protectsSenders = false
+    /// Whether a metrics page has proved that kube-proxy is behind, so that another sync is certain.
+    var hasSeenBacklog = false
     var syncedFamilies: Set<AddressFamily> = []
     /// The families for which the last metrics page showed changes after the start of the last sync.
     var backloggedFamilies: Set<AddressFamily> = []
@@ -63,8 +76,9 @@ package struct KubeProxySyncGate: Sendable {
   }
 
   private let node: String
-  /// The addresses that had usable endpoints when each Service was last evaluated.
-  private var servedAddresses: CompactDictionary<NamespacedName, [IPAddress]> = [:]
+  /// The addresses of each Service when it was last evaluated, and whether this node could serve them.
+  private var services:
+    CompactDictionary<NamespacedName, (addresses: [IPAddress], isServed: Bool)> = [:]
   /// The creation times of the Services that have yet to start a wait.
   private var creationTimes: CompactDictionary<NamespacedName, ContinuousClock.Instant> = [:]
   private var waits: CompactDictionary<NamespacedName, Wait> = [:]
@@ -73,8 +87,8 @@ package struct KubeProxySyncGate: Sendable {
   private var epoch: ContinuousClock.Instant?
   private var absenceExpiry: ContinuousClock.Instant?
   private var remainingBackoff = KubeProxySyncGate.absenceBackoff[...]
-  /// The page that is being read, and the time from which a failure counts as a timeout.
-  private var activeRequest: (page: KubeProxySyncStatus.Page, deadline: ContinuousClock.Instant)?
+  private var metricsRetryTime: ContinuousClock.Instant?
+  private var activeRequest: (page: KubeProxySyncStatus.Page, start: ContinuousClock.Instant)?
   private var plannedRequestTime: ContinuousClock.Instant?
 
   package init(node: String) {
@@ -100,19 +114,28 @@ package struct KubeProxySyncGate: Sendable {
   ) -> Set<IPAddress> {
     let key = snapshot.key
     guard let service = try? snapshot.eligibility.get() else {
-      servedAddresses[key] = nil
+      // An address that arrives before its pool is still new when the pool arrives.
+      let known = (snapshot.info?.addresses ?? []).filter {
+        isPreexisting || services[key]?.addresses.contains($0) == true
+      }
+      services[key] = known.isEmpty ? nil : (known, false)
       waits[key] = nil
       if snapshot.info?.isLoadBalancer != true { creationTimes[key] = nil }
       return []
     }
-    let addresses = snapshot.hasEndpoint(reachableFrom: node) ? service.addresses : []
-    let before = servedAddresses.updateValue(addresses, forKey: key) ?? []
-    if !isPreexisting, before != addresses {
-      let new = addresses.filter { !before.contains($0) }
-      if !new.isEmpty { startWait(for: new, of: service.info, now: now) }
+    let isServed = snapshot.hasEndpoint(reachableFrom: node)
+    let addresses = isServed ? service.addresses : []
+    let before = services.updateValue((service.addresses, isServed), forKey: key)
+    if !isPreexisting {
+      let assigned = addresses.filter { before?.addresses.contains($0) != true }
+      let new = before?.isServed == true ? assigned : addresses
+      if !new.isEmpty {
+        startWait(for: new, of: service.info, isAssignment: !assigned.isEmpty, now: now)
+      }
     }
     guard var wait = waits[key] else { return [] }
     wait.isCritical = service.info.isWaitCritical(isNew: wait.creationTime != nil)
+    wait.protectsSenders = wait.hasNewAddress && service.info.mayHaveUDPSenders
     wait.addresses.formIntersection(addresses)
     waits[key] = wait.addresses.isEmpty ? nil : wait
     return wait.addresses
@@ -124,15 +147,18 @@ package struct KubeProxySyncGate: Sendable {
   }
 
   private mutating func startWait(
-    for addresses: [IPAddress], of info: ServiceInfo, now: ContinuousClock.Instant
+    for addresses: [IPAddress], of info: ServiceInfo, isAssignment: Bool,
+    now: ContinuousClock.Instant
   ) {
     let creationTime = creationTimes[info.key].flatMap { now - $0 < Self.creationWindow ? $0 : nil }
     creationTimes[info.key] = nil
     let isCritical = info.isWaitCritical(isNew: creationTime != nil)
     if let absenceExpiry, now < absenceExpiry, !isCritical { return }
+    let previous = waits[info.key]
     let wait = Wait(
-      addresses: (waits[info.key]?.addresses ?? []).union(addresses), start: now,
-      creationTime: creationTime, isCritical: isCritical)
+      addresses: (previous?.addresses ?? []).union(addresses), start: now,
+      creationTime: creationTime, isCritical: isCritical,
+      hasNewAddress: isAssignment || creationTime != nil || previous?.hasNewAddress == true)
     if let nextRequestTime, !needsMetrics(wait) {
       // A burst of Services shares its requests.
       plannedRequestTime = min(nextRequestTime, requestTime(for: wait, now: now))
@@ -140,7 +166,6 @@ package struct KubeProxySyncGate: Sendable {
       plannedRequestTime = now
     }
     waits[info.key] = wait
-    history.needsPause = true
   }
 
   // MARK: Requests
@@ -148,10 +173,16 @@ package struct KubeProxySyncGate: Sendable {
   /// Returns the next request, or nil if none is due. Pass the result to ``handle(_:now:wallTime:)``.
   package mutating func beginRequest(now: ContinuousClock.Instant) -> KubeProxySyncStatus.Request? {
     guard let nextRequestTime, nextRequestTime <= now else { return nil }
-    let isHealthEnough = history.mayHaveHealthTimes && !waits.values.contains(where: needsMetrics)
+    let isHealthEnough =
+      history.mayHaveHealthTimes
+      && !waits.values.contains {
+        needsMetrics($0) || $0.protectsSenders && now >= deadline(of: $0)
+      }
     let page: KubeProxySyncStatus.Page = isHealthEnough ? .health : .metrics
-    activeRequest = (page, deadline: now + Self.pageTimeout)
-    return KubeProxySyncStatus.Request(page: page, includesPause: history.needsPause)
+    activeRequest = (page, start: now)
+    return KubeProxySyncStatus.Request(
+      page: page, allowsMetrics: allowsMetrics(now: now),
+      includesConfiguration: waits.values.contains(where: \.protectsSenders))
   }
 
   /// Handles a report from kube-proxy.
@@ -166,6 +197,7 @@ package struct KubeProxySyncGate: Sendable {
     if let status {
       epoch = now - wallTime
       history.record(status)
+      if status.hasUnusableMetrics { metricsRetryTime = now + Self.metricsBackoff }
     }
     let absence = epoch == nil ? takeAbsenceDuration(now: now) : .zero
     let isAbsent = absence > .zero
@@ -173,19 +205,39 @@ package struct KubeProxySyncGate: Sendable {
     var finished: [NamespacedName] = []
     for (key, var wait) in waits {
       if let status { update(&wait, with: status, now: now, wallTime: wallTime) }
-      let hasTimedOut = now - wait.start >= Self.timeout
+      // The request at the deadline is the one that shows whether a backlog remains.
+      let time = wait.protectsSenders ? activeRequest?.start ?? now : now
+      let hasTimedOut = time >= deadline(of: wait)
       if hasTimedOut { history.forgetPause() }
       let isOver = isAbsent || hasTimedOut || wait.families.isEmpty
       if isOver { finished.append(key) }
       waits[key] = isOver ? nil : wait
     }
-    plannedRequestTime = waits.map { requestTime(for: $0.value, now: now) }.min()
+    let lacksMetrics = activeRequest?.page == .metrics && status?.page == .health
+    plannedRequestTime = waits.map { _, wait in
+      let expectsNoEvidence = lacksMetrics && wait.protectsSenders && needsMetrics(wait)
+      return expectsNoEvidence ? deadline(of: wait) : requestTime(for: wait, now: now)
+    }.min()
     return finished.sorted()
+  }
+
+  private func allowsMetrics(now: ContinuousClock.Instant) -> Bool {
+    now >= metricsRetryTime ?? now
+  }
+
+  private func deadline(of wait: Wait) -> ContinuousClock.Instant {
+    guard wait.protectsSenders else { return wait.start + Self.timeout }
+    let period =
+      wait.hasSeenBacklog
+      ? Self.longestSyncPeriod : min(history.minSyncPeriod, Self.longestSyncPeriod)
+    return wait.start + max(Self.timeout, period + Self.syncAllowance)
   }
 
   /// Returns the time for which kube-proxy counts as absent after the request that has just failed.
   private mutating func takeAbsenceDuration(now: ContinuousClock.Instant) -> Duration {
-    guard let activeRequest, now >= activeRequest.deadline else { return Self.absenceLifetime }
+    guard let activeRequest, now - activeRequest.start >= Self.pageTimeout else {
+      return Self.absenceLifetime
+    }
     return remainingBackoff.popFirst() ?? Self.absenceLifetime
   }
 
@@ -195,6 +247,10 @@ package struct KubeProxySyncGate: Sendable {
   ) {
     let elapsed = now - wait.start
     let start = wallTime - elapsed
+    // A slow page describes an earlier time.
+    let ageAtRequest = (activeRequest?.start ?? now) - wait.start
+    let expectsMetrics = history.hasMetrics && allowsMetrics(now: now)
+    if status.statusByFamily.isEmpty, wait.protectsSenders || expectsMetrics { return }
     for family in wait.families {
       guard let report = status.statusByFamily[family] else {
         wait.syncedFamilies.insert(family)
@@ -206,14 +262,16 @@ package struct KubeProxySyncGate: Sendable {
         isIncluded = true
       } else if let queued = report.lastQueuedTime {
         let hasBacklog = queued > sync.earliestStart + Self.syncStartTolerance
+        if queued > sync.end { wait.hasSeenBacklog = true }
         wait.backloggedFamilies.set(family, isMember: hasBacklog)
-        let isReceived = queued >= start - Self.watchSkew || elapsed >= Self.assumedDeliveryDelay
+        let isReceived =
+          queued >= start - Self.watchSkew || ageAtRequest >= Self.assumedDeliveryDelay
         isIncluded = isReceived && !hasBacklog
       } else if wait.acceptsEstimate {
         isIncluded = sync.end >= start - Self.watchSkew
       } else {
         // Without the metrics page, there will be no better evidence.
-        isIncluded = activeRequest?.page == .metrics && sync.end >= start
+        isIncluded = !wait.protectsSenders && activeRequest?.page == .metrics && sync.end >= start
       }
       // kube-proxy may receive the change slightly later than this speaker.
       if isIncluded, elapsed >= Self.watchSkew { wait.syncedFamilies.insert(family) }
@@ -260,15 +318,17 @@ package struct KubeProxySyncGate: Sendable {
       let allowance = wait.creationTime == nil ? Self.pollInterval : Self.pollInterval * 2
       return endOfPause(delaying: wait, in: family).map { $0 + allowance } ?? now
     }
-    return min(max(times.min() ?? now, now + Self.pollInterval), wait.start + Self.timeout)
+    return min(max(times.min() ?? now, now + Self.pollInterval), deadline(of: wait))
   }
 }
 
 extension ServiceInfo {
-  /// Whether an early announcement could cut off UDP senders, including those of another Service with the address, or
-  /// take traffic from a node that serves it. Otherwise, it could only refuse connections to an address that did not
-  /// work before.
+  /// Whether the address may have UDP senders, including those of another Service that shares it.
+  fileprivate var mayHaveUDPSenders: Bool { !hasOnlyTCPPorts || hasSharingAnnotation }
+
+  /// Whether an early announcement could cut off UDP senders, or take traffic from a node that serves it. Otherwise, it
+  /// could only refuse connections to an address that did not work before.
   fileprivate func isWaitCritical(isNew: Bool) -> Bool {
-    !hasOnlyTCPPorts || hasSharingAnnotation || hasLocalTrafficPolicy && !isNew
+    mayHaveUDPSenders || hasLocalTrafficPolicy && !isNew
   }
 }

@@ -12,27 +12,23 @@ struct KubeProxySyncHistory: Sendable {
   private static let endTolerance = Duration.milliseconds(50)
 
   private(set) var lastSyncs: [AddressFamily: Sync] = [:]
-  /// See ``KubeProxySyncStatus/pause``.
+  /// See ``KubeProxySyncStatus/minSyncPeriod``.
+  private(set) var minSyncPeriod = Duration.zero
+  /// The shortest time from the end of a sync to the start of the next one, or nil if it is unknown.
   private(set) var pause: Duration?
-  /// Whether the pause should be read along with the next metrics page.
-  var needsPause = true
   private var lastMetrics: KubeProxySyncStatus?
 
+  var hasMetrics: Bool { lastMetrics != nil }
   var mayHaveHealthTimes: Bool { lastMetrics?.mayHaveHealthTimes ?? true }
 
   /// Discards a pause that may be out of date.
-  mutating func forgetPause() {
-    guard pause != nil else { return }
-    pause = nil
-    needsPause = true
-  }
+  mutating func forgetPause() { pause = nil }
 
   mutating func record(_ status: KubeProxySyncStatus) {
-    if let reported = status.pause {
-      pause = reported > Self.endTolerance ? reported : nil
-      needsPause = false
-    } else if status.page == .metrics, !status.pausesBetweenSyncs {
-      forgetPause()
+    if let period = status.minSyncPeriod {
+      let metrics = status.page == .metrics ? status : lastMetrics
+      minSyncPeriod = period
+      pause = metrics?.pausesBetweenSyncs == true && period > Self.endTolerance ? period : nil
     }
     for (family, report) in status.statusByFamily {
       guard let end = report.lastSyncTime else { continue }

@@ -25,8 +25,10 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
   package struct Request: Sendable, Hashable {
     /// The page to try first.
     package var page: Page
-    /// Whether to read `/configz` along with a metrics page.
-    package var includesPause: Bool
+    /// Whether `/metrics` may be read, as the first or the second choice.
+    package var allowsMetrics: Bool
+    /// Whether to read `/configz` even if the metrics are not read.
+    package var includesConfiguration: Bool
   }
 
   /// The sync state of one address family. Times are relative to the Unix epoch.
@@ -47,14 +49,19 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
     case syncCount = "duration_seconds_count"
   }
 
-  package let page: Page
+  package private(set) var page = Page.health
   package private(set) var statusByFamily: [AddressFamily: FamilyStatus] = [:]
   /// Whether kube-proxy pauses after every sync, as it does since 1.34. Earlier releases allow a burst of syncs.
   package private(set) var pausesBetweenSyncs = false
   /// False if the release is known to be older than 1.34, so that `/healthz` is of no use.
   private(set) var mayHaveHealthTimes = true
-  /// The shortest time from the end of a sync to the start of the next one, or nil if it is unknown.
-  package private(set) var pause: Duration?
+  /// The longest time for which kube-proxy holds back a change, or nil if it is unknown.
+  package private(set) var minSyncPeriod: Duration?
+  /// Whether `/metrics` was too large or too slow. K3s adds the API server's metrics to the page.
+  package var hasUnusableMetrics = false
+
+  /// Creates the status of a kube-proxy that responds, but reports no sync times.
+  package init() {}
 
   /// Parses a `/metrics` page. Returns nil if the page is not from kube-proxy.
   package init?(metrics bytes: [UInt8]) {
@@ -80,21 +87,21 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
     guard !statusByFamily.isEmpty else { return nil }
   }
 
-  /// Parses a `/healthz` response. Returns nil if the response is not from kube-proxy 1.34 or later. Earlier
-  /// releases do not report meaningful timestamps.
+  /// Parses a `/healthz` response. Returns nil if the response is not from kube-proxy 1.28 or later. Older
+  /// releases report no sync times, and Cilium can serve a page that resembles theirs.
   package init?(health response: String) {
-    page = .health
-    guard let status = try? JSONValue(parsing: response)["status"] else { return nil }
+    guard let body = try? JSONValue(parsing: response) else { return nil }
     for (name, family) in [("IPv4", AddressFamily.ipv4), ("IPv6", .ipv6)] {
-      guard case .string(let text)? = status[name]?["lastUpdated"], let time = Timestamp(text)
+      guard case .string(let text)? = body[path: ["status", name, "lastUpdated"]],
+        let time = Timestamp(text)
       else { continue }
       statusByFamily[family] = FamilyStatus(lastSyncTime: .microseconds(time.microseconds))
     }
-    guard !statusByFamily.isEmpty else { return nil }
+    guard !statusByFamily.isEmpty || body["nodeEligible"] != nil else { return nil }
   }
 
-  /// Sets ``pause`` from a `/configz` response, which has either kube-proxy's internal type or `v1alpha1`.
-  package mutating func setPause(fromConfiguration response: String) {
+  /// Sets ``minSyncPeriod`` from a `/configz` response, which has either kube-proxy's internal type or `v1alpha1`.
+  package mutating func setMinSyncPeriod(fromConfiguration response: String) {
     guard let settings = try? JSONValue(parsing: response)["kubeproxy.config.k8s.io"] else {
       return
     }
@@ -102,7 +109,7 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
     if case .string(let name)? = settings["mode"], !name.isEmpty { mode = name }
     guard case .string(let text)? = settings["MinSyncPeriod"] ?? settings[mode]?["minSyncPeriod"]
     else { return }
-    pause = Duration(goDuration: text)
+    minSyncPeriod = Duration(goDuration: text)
   }
 
   /// - Parameter sample: The labels and the value.

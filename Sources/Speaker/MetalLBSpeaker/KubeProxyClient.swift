@@ -8,7 +8,9 @@ struct KubeProxyClient: Sendable {
   typealias StatusReader = @Sendable (KubeProxySyncStatus.Request) async -> KubeProxySyncStatus?
 
   static let timeout = TimeAmount(KubeProxySyncGate.pageTimeout)
-  private static let maximumBodySize = 4 << 20
+  /// A metrics page that exceeds these limits is not requested again for a long time, so they allow for a busy node.
+  private static let metricsTimeout = TimeAmount.seconds(1)
+  private static let maximumBodySize = 1 << 20
   /// A dedicated client that does not retry. The shared client retries a refused connection until the timeout, which
   /// would delay new addresses on every node without kube-proxy.
   private static let httpClient = {
@@ -21,13 +23,24 @@ struct KubeProxyClient: Sendable {
   private let metricsOrigins = ["http://127.0.0.1:10249", "http://[::1]:10249"]
   private let healthURL = "http://127.0.0.1:10256/healthz"
 
-  /// Returns kube-proxy's sync state from the preferred page or else from the other one, or nil if neither has it.
+  /// Returns kube-proxy's sync state from the preferred page or else from the other one, or nil if no kube-proxy responds.
   @Sendable func fetchSyncStatus(_ request: KubeProxySyncStatus.Request) async
     -> KubeProxySyncStatus?
   {
-    if request.page == .health, let status = await fetchHealth() { return status }
-    if let status = await fetchMetrics(includingPause: request.includesPause) { return status }
-    return request.page == .health ? nil : await fetchHealth()
+    let health = request.page == .health ? await fetchHealth() : nil
+    let needsMetrics = request.allowsMetrics && health?.statusByFamily.isEmpty != false
+    let server = needsMetrics || request.includesConfiguration ? await fetch("/configz") : nil
+    var page: [UInt8]? = []
+    if needsMetrics, let server {
+      page = await Self.get(server.origin + "/metrics", timeout: Self.metricsTimeout)
+    }
+    var status = page.flatMap(KubeProxySyncStatus.init(metrics:)) ?? health
+    if status == nil, request.page == .metrics { status = await fetchHealth() }
+    guard let server else { return status }
+    status = status ?? KubeProxySyncStatus()
+    status?.setMinSyncPeriod(fromConfiguration: server.body)
+    status?.hasUnusableMetrics = page == nil
+    return status
   }
 
   private func fetchHealth() async -> KubeProxySyncStatus? {
@@ -36,29 +49,21 @@ struct KubeProxyClient: Sendable {
     }
   }
 
-  private func fetchMetrics(includingPause: Bool) async -> KubeProxySyncStatus? {
+  /// Returns a small page of the metrics port, from the first origin that serves it.
+  private func fetch(_ path: String, timeout: TimeAmount = timeout) async -> (
+    origin: String, body: String
+  )? {
     for origin in metricsOrigins {
-      guard let page = await Self.get(origin + "/metrics"),
-        var status = KubeProxySyncStatus(metrics: page)
-      else { continue }
-      if includingPause, status.pausesBetweenSyncs,
-        let settings = await Self.get(origin + "/configz")
-      {
-        status.setPause(fromConfiguration: String(decoding: settings, as: UTF8.self))
+      if let body = await Self.get(origin + path, timeout: timeout) {
+        return (origin, String(decoding: body, as: UTF8.self))
       }
-      return status
     }
     return nil
   }
 
   /// Returns `nftables`, `iptables` or `ipvs`, or nil if no kube-proxy responds.
   func mode(timeout: TimeAmount) async -> String? {
-    for origin in metricsOrigins {
-      if let body = await Self.get(origin + "/proxyMode", timeout: timeout) {
-        return String(decoding: body, as: UTF8.self)
-      }
-    }
-    return nil
+    await fetch("/proxyMode", timeout: timeout)?.body
   }
 
   static func get(_ url: String, timeout: TimeAmount = timeout) async -> [UInt8]? {

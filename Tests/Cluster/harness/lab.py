@@ -10,6 +10,7 @@ import pathlib
 import re
 import shlex
 import shutil
+import signal
 import unittest.mock
 from collections.abc import Callable, Collection, Iterator
 from typing import Any, Self, TypeVar
@@ -151,6 +152,17 @@ class Lab(contextlib.AbstractContextManager):
                 if is_on_host and cgroup in cgroups and name in (None, (directory / "comm").read_text().strip()):
                     found.append(int(directory.name))
         return found
+
+    def configure_kube_proxy(self, file: str, text: str) -> None:
+        """Writes the file `proxy-mode` or `proxy-settings` of each node, and waits until kube-proxy has restarted."""
+        old = {node: self.processes(node, "kube-proxy") for node in self.nodes}
+        for pids in old.values():
+            state = re.search(r"\bSTATE=([^\0]*)", pathlib.Path(f"/proc/{pids[0]}/environ").read_text())[1]
+            pathlib.Path(state, file).write_text(f"{text}\n")
+            os.kill(pids[0], signal.SIGTERM)
+        for node, pids in old.items():
+            wait_until(lambda: pids[0] not in self.processes(node, "kube-proxy"), f"kube-proxy stops on {node}")
+            self.on(node, "curl --silent --fail --retry 60 --retry-delay 1 --retry-all-errors http://127.0.0.1:10256/healthz")
 
     def node_processes(self, name: str) -> list[int]:
         return [pid for node in self.nodes for pid in self.processes(node, name)]

@@ -6,13 +6,12 @@ far ── (MTU 1400) router ── switch ── client, nodes
 import itertools
 import pathlib
 import re
-import signal
 import timeit
 
 import pytest
 
 from harness.commands import attempt, network_namespace, run
-from harness.faults import changed, ip_entry, send, sysctl
+from harness.faults import changed, ip_entry, sysctl
 from harness.installation import Installation
 from harness.network import bring_up
 from harness.traffic import Streams, connect, fetch, wait_until_serving
@@ -112,11 +111,8 @@ def set_proxy_mode(lab, mode):
         return re.search(f"default/routed|{routed}.*KUBE-", attempt("nft list ruleset", netns=lab.netns(node)).stdout)
 
     [routed] = lab.api.wait_for_addresses("routed")
-    for node in itertools.filterfalse(has_mode, lab.nodes):
-        pids = lab.processes(node, "kube-proxy")
-        state = re.search(r"\bSTATE=([^\0]*)", pathlib.Path(f"/proc/{pids[0]}/environ").read_text())[1]
-        pathlib.Path(state, "proxy-mode").write_text(f"{mode}\n")
-        send(signal.SIGTERM, pids)
+    if not all(map(has_mode, lab.nodes)):
+        lab.configure_kube_proxy("proxy-mode", mode)
     wait_until(lambda: all(has_mode(node) and has_rules(node) for node in lab.nodes), f"kube-proxy uses {mode}", interval=0.3)
 
 

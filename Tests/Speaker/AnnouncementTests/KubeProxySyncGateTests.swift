@@ -17,12 +17,16 @@ private struct FakeKubeProxy {
     case unlimited
   }
 
+  enum Metrics: CaseIterable { case available, oversized, closed }
+
   private struct Sync {
     var start: Duration
     var end: Duration
   }
 
   var pacing: Pacing
+  var metrics = Metrics.available
+  var period = Duration.seconds(1)
   private var changeTimes: [Duration] = []
   private var syncs = [Sync(start: .seconds(-5), end: .seconds(-4.9))]
   /// The time at which the token bucket is full again.
@@ -35,28 +39,29 @@ private struct FakeKubeProxy {
     guard let last = syncs.last, last.start < time else { return }
     let start =
       switch pacing {
-      case .pause: max(time, last.end + .seconds(1))
-      case .tokenBucket: max(time, last.end, refillTime - .seconds(1))
+      case .pause: max(time, last.end + period)
+      case .tokenBucket: max(time, last.end, refillTime - period)
       case .unlimited: max(time, last.end)
       }
-    refillTime = max(refillTime, start) + .seconds(1)
+    refillTime = max(refillTime, start) + period
     syncs.append(Sync(start: start, end: start + length))
   }
 
-  func status(preferring page: KubeProxySyncStatus.Page, includingPause: Bool = true, now: Duration)
-    -> KubeProxySyncStatus?
-  {
-    if page == .health, pacing != .tokenBucket {
-      let end = Self.wallClockStart + (syncs.last { $0.end <= now }?.end ?? .zero)
-      let time = Timestamp(microseconds: 0).advanced(by: end).rfc3339Micro
-      return KubeProxySyncStatus(health: #"{"status":{"IPv4":{"lastUpdated":"\#(time)"}}}"#)
-    }
-    var status = KubeProxySyncStatus(metrics: metricsPage(now: now))
-    if includingPause, status?.pausesBetweenSyncs == true {
-      let period = pacing == .unlimited ? "0s" : "1s"
-      status?.setPause(
-        fromConfiguration: #"{"kubeproxy.config.k8s.io":{"MinSyncPeriod":"\#(period)"}}"#)
-    }
+  /// Responds as `KubeProxyClient` does.
+  func status(for request: KubeProxySyncStatus.Request, now: Duration) -> KubeProxySyncStatus? {
+    let needsMetrics = request.allowsMetrics && (request.page == .metrics || pacing == .tokenBucket)
+    let end = Self.wallClockStart + (syncs.last { $0.end <= now }?.end ?? .zero)
+    let time = Timestamp(microseconds: 0).advanced(by: end).rfc3339Micro
+    let times = pacing == .tokenBucket ? "" : #","status":{"IPv4":{"lastUpdated":"\#(time)"}}"#
+    var status =
+      needsMetrics && metrics == .available
+      ? KubeProxySyncStatus(metrics: metricsPage(now: now))
+      : KubeProxySyncStatus(health: #"{"nodeEligible":true\#(times)}"#)
+    guard metrics != .closed, needsMetrics || request.includesConfiguration else { return status }
+    let text = pacing == .unlimited ? "0s" : "\(period.components.seconds)s"
+    status?.setMinSyncPeriod(
+      fromConfiguration: #"{"kubeproxy.config.k8s.io":{"MinSyncPeriod":"\#(text)"}}"#)
+    status?.hasUnusableMetrics = needsMetrics && metrics == .oversized
     return status
   }
 
@@ -129,7 +134,9 @@ private struct FakeKubeProxy {
   /// Returns a gate that has read kube-proxy's metrics for an earlier Service.
   private static func gate(knowing proxy: FakeKubeProxy) -> KubeProxySyncGate {
     var gate = KubeProxySyncGate(node: "node1")
-    _ = handleReport(&gate, proxy.status(preferring: .metrics, now: .zero), at: .zero)
+    let request = KubeProxySyncStatus.Request(
+      page: .metrics, allowsMetrics: true, includesConfiguration: false)
+    _ = handleReport(&gate, proxy.status(for: request, now: .zero), at: .zero)
     return gate
   }
 
@@ -147,8 +154,7 @@ private struct FakeKubeProxy {
     var now = time
     while let next = gate.nextRequestTime, let request = gate.beginRequest(now: next) {
       now = next - start + .milliseconds(1)
-      let status = try #require(
-        proxy.status(preferring: request.page, includingPause: request.includesPause, now: now))
+      let status = try #require(proxy.status(for: request, now: now))
       requests.append(request)
       pages.append(status.page)
       _ = handleReport(&gate, status, at: now)
@@ -278,8 +284,8 @@ private struct FakeKubeProxy {
     throws
   {
     var status = try #require(KubeProxySyncStatus(metrics: FakeKubeProxy().metricsPage(now: .zero)))
-    status.setPause(fromConfiguration: #"{"kubeproxy.config.k8s.io":\#(settings)}"#)
-    #expect(status.pause == pause)
+    status.setMinSyncPeriod(fromConfiguration: #"{"kubeproxy.config.k8s.io":\#(settings)}"#)
+    #expect(status.minSyncPeriod == pause)
   }
 
   @Test func `No address is delayed if kube-proxy has never responded`() {
@@ -334,15 +340,80 @@ private struct FakeKubeProxy {
     #expect(requestsBySecond == [0: 3, 10: 1, 35: 1, 120: 1, 425: 1, 730: 1])
   }
 
-  @Test func `The pause is read once for each wait`() throws {
-    for pacing in [FakeKubeProxy.Pacing.pause, .unlimited] {
+  @Test(arguments: FakeKubeProxy.Pacing.allCases, FakeKubeProxy.Metrics.allCases)
+  fileprivate func `A new UDP address outlasts the pause, whichever pages are available`(
+    pacing: FakeKubeProxy.Pacing, metrics: FakeKubeProxy.Metrics
+  ) throws {
+    // With a closed port, nothing reveals a longer period.
+    for seconds in metrics == .closed ? [1] : [1, 10] {
       var proxy = FakeKubeProxy(pacing)
-      var gate = Self.gate(knowing: proxy)
-      proxy.recordChange(at: .seconds(3), syncDuration: .milliseconds(300))
-      let wait = try Self.wait(&gate, for: Self.snapshot(["192.0.2.1"]), proxy)
-      #expect(wait.pages.filter { $0 == .metrics }.count > 1)
-      #expect(wait.requests.filter(\.includesPause).count == 1)
+      proxy.metrics = metrics
+      proxy.period = .seconds(seconds)
+      var gate = KubeProxySyncGate(node: "node1")
+      var metricsRequests = 0
+      for index in 1...20 {
+        // Other changes use up the burst of earlier releases. The change of type then starts a sync that misses the address.
+        let assignment = Duration.seconds(60 * index)
+        for lead in [500, 300, index] where index.isMultiple(of: 2) || lead == index {
+          proxy.recordChange(at: assignment - .milliseconds(lead + 2))
+        }
+        proxy.recordChange(at: assignment)
+        let web = Self.snapshot(["192.0.2.\(index)"])
+        let wait = try Self.wait(&gate, for: web, proxy, at: assignment)
+        #expect(proxy.hasRules(forChangeAt: assignment, now: wait.end), "\(seconds) \(index)")
+        #expect(wait.end - assignment < .seconds(seconds) + .seconds(1.01))
+        #expect(metrics == .available || wait.requests.count == 2)
+        metricsRequests += wait.requests.count(where: \.allowsMetrics)
+      }
+      if metrics == .oversized { #expect(metricsRequests == 1) }
     }
+  }
+
+  @Test(arguments: [5, 60])
+  func `A new UDP address outlasts a slow sync, up to a limit`(seconds: Int) throws {
+    var proxy = FakeKubeProxy()
+    var gate = Self.gate(knowing: proxy)
+    proxy.recordChange(at: .seconds(2.95))
+    proxy.recordChange(at: .seconds(3), syncDuration: .seconds(seconds))
+    let web = Self.snapshot(["192.0.2.1"])
+    let end = try Self.wait(&gate, for: web, proxy, creationTime: .seconds(2.95)).end
+    #expect(proxy.hasRules(forChangeAt: .seconds(3), now: end) == (seconds == 5))
+    #expect(end < .seconds(seconds == 5 ? 9.2 : 14.01))
+  }
+
+  @Test func `A sync of unknown length does not count as a backlog`() throws {
+    var proxy = FakeKubeProxy()
+    proxy.recordChange(at: .seconds(2.96), syncDuration: .milliseconds(10))
+    var gate = KubeProxySyncGate(node: "node1")
+    #expect(try Self.wait(&gate, for: Self.snapshot(["192.0.2.1"]), proxy).end < .seconds(5.01))
+  }
+
+  @Test func `An address that arrives before its pool is new`() throws {
+    var proxy = FakeKubeProxy()
+    proxy.metrics = .closed
+    var gate = KubeProxySyncGate(node: "node1")
+    let web = Self.snapshot(["192.0.2.1"])
+    let early = ServiceSnapshot(
+      web.key, web.info, endpoints: web.endpoints, configuration: ValidatedConfiguration(pools: []))
+    #expect(Self.delayedAddresses(&gate, early).isEmpty)
+    for time in [2.99, 3] { proxy.recordChange(at: .seconds(time)) }
+    let end = try Self.wait(&gate, for: web, proxy).end
+    #expect(proxy.hasRules(forChangeAt: .seconds(3), now: end))
+  }
+
+  @Test(arguments: FakeKubeProxy.Metrics.allCases, [false, true])
+  fileprivate func `A UDP Service that gets an endpoint back does not wait out the pause`(
+    metrics: FakeKubeProxy.Metrics, isLocal: Bool
+  ) throws {
+    var proxy = FakeKubeProxy()
+    proxy.metrics = metrics
+    var gate = KubeProxySyncGate(node: "node1")
+    let elsewhere = Self.snapshot(
+      ["192.0.2.1"], isLocal: isLocal, endpointsOn: isLocal ? ["node2"] : [])
+    #expect(Self.delayedAddresses(&gate, elsewhere).isEmpty)
+    proxy.recordChange(at: .seconds(3))
+    let wait = try Self.wait(&gate, for: Self.snapshot(["192.0.2.1"], isLocal: isLocal), proxy)
+    #expect(wait.end < .seconds(3.1))
   }
 
   @Test func `A health page without times is not requested again until an upgrade`() throws {
@@ -407,7 +478,7 @@ private struct FakeKubeProxy {
     let time = try #require(Timestamp("2026-12-24T07:54:19.452987Z"))
     #expect(report.statusByFamily[.ipv4]?.lastSyncTime == .microseconds(time.microseconds))
     var gate = KubeProxySyncGate(node: "node1")
-    let web = Self.snapshot(["192.0.2.1"])
+    let web = Self.snapshot(["192.0.2.1"], isLocal: true, hasUDP: false)
     let event = Duration.microseconds(time.microseconds) - .milliseconds(60)
     _ = gate.pendingAddresses(of: web, isPreexisting: false, now: Self.start)
     let now = Self.start + .milliseconds(60)
