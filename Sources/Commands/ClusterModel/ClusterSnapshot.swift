@@ -40,7 +40,7 @@ package struct ClusterSnapshot: Sendable {
   private var speakersByNode: [String: Pod] = [:]
   var layer2Statuses: ReadResult<[ServiceL2Status]>
   var bgpStatuses: ReadResult<[ServiceBGPStatus]>
-  var configurationStates: ReadResult<[ConfigurationState]>
+  package var configurationStates: ReadResult<[ConfigurationState]>
   package var speakerIdentities: SpeakerIdentities
   /// The sessions that the speakers report in their ConfigurationStates, followed by the BGPSessionState objects.
   var bgpSessionStates: ReadResult<[BGPSessionState]>

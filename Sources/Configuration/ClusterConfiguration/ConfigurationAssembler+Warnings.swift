@@ -193,26 +193,33 @@ extension ValidatedConfiguration {
     var warnings: [ConfigurationWarning] = []
     var seen: Set<ConfigurationObject> = []
     for advertisement in pools.lazy.flatMap(\.l2Advertisements) {
-      let missing = advertisement.interfaces.filter { !interfaces.contains($0) }
-      var reasons = advertisement.interfaces.compactMap { unusable[$0] }
-      let hasNoUsableInterface = missing.count + reasons.count == advertisement.interfaces.count
-      if !missing.isEmpty {
-        let names = missing.map { "\"\($0)\"" }.joined(separator: ", ")
-        reasons.insert("the node has no interface \(names)", at: 0)
-      }
-      guard !reasons.isEmpty, advertisement.selectsNode(labels: labels),
-        seen.insert(advertisement.source).inserted
+      guard advertisement.selectsNode(labels: labels), seen.insert(advertisement.source).inserted
       else { continue }
-      let reason = reasons.joined(separator: ", and ")
-      warnings.append(
-        ConfigurationWarning(
-          object: advertisement.source,
-          reason: hasNoUsableInterface ? .noInterface : .unknownInterface,
-          hasNoUsableInterface
-            ? "node \(node) cannot announce addresses for this advertisement because \(reason): correct spec.interfaces, or select other nodes"
-            : "node \(node) cannot use some of the listed interfaces because \(reason): correct spec.interfaces, unless those interfaces are meant for other nodes"
-        ))
+      let reasons = advertisement.interfaces.map { name in
+        interfaces.contains(name) ? unusable[name] : "the node has no interface \"\(name)\""
+      }
+      let hasUsableInterface = reasons.isEmpty || reasons.contains(nil)
+      guard hasUsableInterface else {
+        let reason = reasons.compactMap(\.self).joined(separator: ", and ")
+        warnings.append(
+          ConfigurationWarning(
+            object: advertisement.source, reason: .noInterface,
+            "node \(node) cannot announce addresses for this advertisement because \(reason): correct spec.interfaces, or select other nodes"
+          ))
+        continue
+      }
+      for case (let name, let reason?) in zip(advertisement.interfaces, reasons) {
+        warnings.append(
+          ConfigurationWarning(
+            object: advertisement.source, reason: .unknownInterface,
+            field: Self.interfaceField(name),
+            "node \(node) cannot use a listed interface because \(reason): correct spec.interfaces, unless the interface is meant for other nodes"
+          ))
+      }
     }
     return warnings
   }
+
+  /// Returns the field of an L2Advertisement that a warning about one of its interfaces names.
+  package static func interfaceField(_ name: String) -> String { "spec.interfaces[\(name)]" }
 }

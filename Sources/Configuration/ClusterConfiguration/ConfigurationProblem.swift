@@ -250,11 +250,15 @@ package struct ConfigurationWarning: Sendable, Hashable {
 
   package var object: ConfigurationObject
   package var reason: Reason
+  /// The field that distinguishes several warnings with the same reason, such as `spec.interfaces[eth1]`.
+  package var field: String?
   package var message: String
 
-  package init(object: ConfigurationObject, reason: Reason, _ message: String) {
+  package init(object: ConfigurationObject, reason: Reason, field: String? = nil, _ message: String)
+  {
     self.object = object
     self.reason = reason
+    self.field = field
     self.message = message
   }
 }

@@ -1,4 +1,5 @@
 package import KubernetesAPI
+package import MetalLBAPI
 package import NetworkAddresses
 
 /// A BGP peer with all references resolved, independent of the backend.
@@ -103,6 +104,19 @@ package struct ConfiguredPeer: Sendable, Hashable {
 
   package func selectsNode(labels: [String: String]) -> Bool {
     nodeSelectors.matches(labels) && !excludedNodeSelectors.contains { $0.matches(labels) }
+  }
+
+  /// Returns whether a reported session is with this peer. frr-k8s identifies a peer by its address, with dashes instead
+  /// of colons in IPv6 addresses.
+  package func isDescribed(by session: BGPSessionState.Status) -> Bool {
+    guard (session.vrf ?? "") == vrf, let reported = session.peer else { return false }
+    if reported == name { return true }
+    switch endpoint {
+    case .interface(let interface): return reported == interface
+    case .address(let address):
+      let text = String(reported.map { $0 == "-" ? ":" : $0 })
+      return (IPAddress(reported) ?? IPAddress(text)) == address
+    }
   }
 }
 

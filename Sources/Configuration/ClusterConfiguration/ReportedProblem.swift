@@ -75,7 +75,7 @@ extension ConfigurationState.Problem {
   fileprivate init(_ warning: ConfigurationWarning) {
     self.init(
       .warning, reason: warning.reason.rawValue, source: Self.source(warning.object),
-      message: warning.description.truncated(to: Self.maximumTextLength))
+      field: warning.field, message: warning.description.truncated(to: Self.maximumTextLength))
   }
 
   private static func source(_ object: ConfigurationObject) -> Source {

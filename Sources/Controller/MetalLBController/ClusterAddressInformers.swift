@@ -29,7 +29,7 @@ struct ClusterAddressInformers: Sendable {
       logger: logger
     ) { state in
       state.metadata.annotations = state.metadata.annotations.filter {
-        $0.key == SessionSummary.annotation
+        $0.key == ConfigurationState.bgpSessionsAnnotation
       }
       state.metadata.ownerReferences = []
       state.status?.conditions = nil

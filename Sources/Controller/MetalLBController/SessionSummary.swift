@@ -1,7 +1,6 @@
 import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
-import NetworkAddresses
 
 /// Counts the established sessions of each BGPPeer, for the `SESSIONS` column of `kubectl get`.
 ///
@@ -13,22 +12,14 @@ struct SessionSummary {
     case sessionsDown = "SessionsDown"
   }
 
-  /// The type of the condition whose message is the count, such as `2/3`.
-  static let conditionType = "SessionsEstablished"
-  /// The annotation of a speaker's ConfigurationState that lists its sessions.
-  static let annotation = "metallb.io/bgp-sessions"
-
   private var reports: [(node: Node, sessions: [BGPSessionState.Status])] = []
 
   /// Reads the reports of the speakers whose Node exists.
   init(speakerStates: [ConfigurationState], nodes: [Node]) {
     let nodesByName = Dictionary(nodes.map { ($0.metadata.name, $0) }) { first, _ in first }
     for state in speakerStates {
-      guard let node = state.speakerNode.flatMap({ nodesByName[$0] }),
-        let text = state.metadata.annotations[Self.annotation],
-        let sessions = try? JSONValue(parsing: text).decode([BGPSessionState.Status].self)
-      else { continue }
-      reports.append((node, sessions))
+      guard let node = state.speakerNode.flatMap({ nodesByName[$0] }) else { continue }
+      reports.append((node, state.bgpSessions))
     }
   }
 
@@ -37,15 +28,15 @@ struct SessionSummary {
   ///
   /// - Parameter peer: The peer, or nil if it is not part of the configuration.
   func record(_ peer: ConfiguredPeer?, in status: inout ConfigurationStatus, now: Timestamp) {
-    let previous = status.conditions?.first { $0.type == Self.conditionType }
-    status.conditions?.removeAll { $0.type == Self.conditionType }
+    let previous = status.conditions?.first { $0.type == BGPPeer.sessionsCondition }
+    status.conditions?.removeAll { $0.type == BGPPeer.sessionsCondition }
     guard let peer else { return }
     let (established, total) = counts(of: peer)
     guard total > 0 else { return }
     let isComplete = established == total
     let reason: Reason = isComplete ? .allEstablished : .sessionsDown
     var condition = Condition(
-      type: Self.conditionType, status: ConditionStatus(isComplete), lastTransitionTime: now,
+      type: BGPPeer.sessionsCondition, status: ConditionStatus(isComplete), lastTransitionTime: now,
       reason: reason.rawValue, message: "\(established)/\(total)")
     if let previous, previous.status == condition.status {
       condition.lastTransitionTime = previous.lastTransitionTime
@@ -54,17 +45,11 @@ struct SessionSummary {
   }
 
   private func counts(of peer: ConfiguredPeer) -> (established: Int, total: Int) {
-    let name =
-      switch peer.endpoint {
-      case .address(let address): "\(address)"
-      case .interface(let interface): interface
-      }
     var established = 0
     var total = 0
     // Peers that select different nodes can have the same address or interface.
     for (node, sessions) in reports where peer.selectsNode(labels: node.metadata.labels) {
-      guard let session = sessions.first(where: { $0.peer == name && ($0.vrf ?? "") == peer.vrf })
-      else { continue }
+      guard let session = sessions.first(where: peer.isDescribed) else { continue }
       total += 1
       // The report of a failed node outlives its sessions.
       if session.bgpStatus == .established, !node.isReportedUnready { established += 1 }

@@ -1,3 +1,4 @@
+import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 import KubernetesYAML
@@ -246,6 +247,27 @@ struct PlanPropertyTests {
     let other = "BGPPeer/router-b: myASN: 64500, peerASN: 64512, peerAddress: 10.0.0.2, vrf: red"
     let separate = try site.applying(Self.applying([other], to: site.snapshot))
     #expect(try !Self.plan("BGPPeer/router-a", on: separate).isVerified)
+  }
+
+  @Test(arguments: [false, true])
+  func `A newly selected node gets no speaker if it has a taint`(hasTaint: Bool) throws {
+    let site = try Self.site(seed: 0, isHealthy: true)
+    let inRackA = try Self.applying(["MetalLB/metallb: nodeSelector: {rack: a}"], to: site.snapshot)
+    var cluster = site.applying(inRackA).snapshot
+    let taint: JSONValue = ["taints": [["key": "dedicated", "effect": "NoSchedule"]]]
+    if hasTaint { cluster.nodes?[2].spec = try taint.decode(Node.Spec.self) }
+    var view = ClusterState(cluster, services: []).side(with: cluster.assessment).view
+    let inRackB = try Self.applying(["MetalLB/metallb: nodeSelector: {rack: b}"], to: cluster)
+    view.apply(changeOf: cluster, to: inRackB.metalLB)
+    #expect(view.members == (hasTaint ? [] : ["worker-3"]))
+  }
+
+  @Test(arguments: [false, true])
+  func `Local sharing is approved only if the speakers can be identified`(isReadable: Bool) throws {
+    var state = try Self.state(of: Self.site(seed: 0, isHealthy: true), canQuery: true)
+    if !isReadable { state.cluster.configurationStates = .forbidden }
+    let pool = "IPAddressPool/gold: addresses: [192.0.2.0/28], extensions: {localSharing: Enabled}"
+    #expect(try PlanReport([Self.change(pool)], to: state).problems.isEmpty == isReadable)
   }
 
   @Test func `A new password in a Secret is not verified`() throws {

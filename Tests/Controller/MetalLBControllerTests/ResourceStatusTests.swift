@@ -288,7 +288,9 @@ extension ControllerHarness {
 
   /// Reports a speaker's session with the peer `test`.
   fileprivate func reportSession(_ state: String, on node: String) async throws {
-    let sessions: JSONValue = [["peer": "192.0.2.1", "bgpStatus": .string(state)]]
+    let sessions: JSONValue = [
+      ["node": .string(node), "peer": "192.0.2.1", "bgpStatus": .string(state)]
+    ]
     let kind = ConfigurationState.resource
     let object: JSONValue = [
       "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),

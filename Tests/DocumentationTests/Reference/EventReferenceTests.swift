@@ -163,7 +163,7 @@ import Testing
     }
     page.add("## BGPPeer conditions")
     page.addEntry(
-      SessionSummary.conditionType,
+      BGPPeer.sessionsCondition,
       [
         "reason: "
           + SessionSummary.Reason.allCases.map { "`\($0.rawValue)`" }.joined(separator: " or ")

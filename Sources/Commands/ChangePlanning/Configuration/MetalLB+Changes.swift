@@ -1,5 +1,6 @@
 import Announcement
 import ClusterConfiguration
+import ClusterModel
 import KubernetesAPI
 import MetalLBAPI
 
@@ -30,7 +31,8 @@ extension MetalLB.Spec {
 
 extension ClusterView {
   /// Applies a change of the MetalLB resource. It decides which nodes have a speaker, and when they are drained.
-  mutating func apply(changeFrom old: MetalLB?, to new: MetalLB?) {
+  mutating func apply(changeOf cluster: ClusterSnapshot, to new: MetalLB?) {
+    let old = cluster.metalLB
     let isUninstalled = old != nil && new == nil
     guard !isUninstalled, new?.spec?.extensions?.speakers != .disabled else { return members = [] }
     func selectedNodes(_ metalLB: MetalLB?) -> Set<String> {
@@ -39,8 +41,10 @@ extension ClusterView {
     }
     let wasSelected = selectedNodes(old)
     let isSelected = selectedNodes(new)
-    members = members.subtracting(wasSelected.subtracting(isSelected))
-      .union(isSelected.subtracting(wasSelected))
+    // A taint keeps a new Pod off a node, but a running Pod stays for as long as its node is selected.
+    let admitting = cluster.nodesAdmittingSpeakers(with: new?.spec?.nodeSelector)
+    members.subtract(wasSelected.subtracting(isSelected))
+    members.formUnion(Set(admitting.map(\.metadata.name)).subtracting(wasSelected))
     let triggers = new?.spec?.extensions?.failover?.drainOn ?? []
     guard triggers != old?.spec?.extensions?.failover?.drainOn ?? [] else { return }
     defaultDrainOn = Set(triggers.compactMap(DrainTrigger.init(rawValue:)))

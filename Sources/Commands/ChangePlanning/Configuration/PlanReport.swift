@@ -41,7 +41,11 @@ package struct PlanReport: Sendable {
         .subtracting(state.outlets(of: service, in: old.configuration)).summary
         .map { (.newlyAnnounced, $0) }
     }
-    if let denial = state.cluster.speakerIdentities.localSharingDenial {
+    let sharingDenial =
+      state.cluster.configurationStates.isUnreadable
+      ? "spec.extensions.localSharing: upstream's speakers cannot be ruled out, because the ConfigurationStates cannot be read"
+      : state.cluster.speakerIdentities.localSharingDenial
+    if let denial = sharingDenial {
       problems += after.sources.poolsEnablingLocalSharing(since: state.sources)
         .map { "IPAddressPool \(state.cluster.location.namespace)/\($0): \(denial)" }
     }
@@ -63,7 +67,7 @@ package struct PlanReport: Sendable {
     let current = state.side(with: old)
     var next = after.side(with: new)
     next.changedSecrets = state.changedSecrets
-    next.view.apply(changeFrom: state.cluster.metalLB, to: after.cluster.metalLB)
+    next.view.apply(changeOf: state.cluster, to: after.cluster.metalLB)
     let unpredictableFields =
       after.cluster.metalLB.map {
         ($0.spec ?? .init()).unpredictableChanges(from: state.cluster.metalLB?.spec ?? .init())

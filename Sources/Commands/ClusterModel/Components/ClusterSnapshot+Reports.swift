@@ -20,8 +20,8 @@ extension ClusterSnapshot {
       .compactMap(narrowedToUnusedInterfaces)
   }
 
-  /// Narrows the speakers' warnings about some of an advertisement's interfaces to the names that no selected node can
-  /// use. Returns nil if there is no such name, because a list may combine the names of different nodes.
+  /// Returns nil for a warning about an interface that some selected node can use, because an advertisement may combine
+  /// the interfaces of different nodes.
   private func narrowedToUnusedInterfaces(_ report: ReportedProblem) -> ReportedProblem? {
     let source = report.problem.source
     guard report.problem.reason == ConfigurationWarning.Reason.unknownInterface.rawValue,
@@ -33,15 +33,18 @@ extension ClusterSnapshot {
       knownNodes.filter { !advertisement.selectsNode(labels: $0.metadata.labels) }
         .map(\.metadata.name))
     let selected = currentStates.filter { $0.speakerNode.map(excluded.contains) == false }
-    let unused = advertisement.interfaces.filter { name in
-      selected.allSatisfy { state in
-        state.problems.contains { $0.source == source && $0.rejectsInterface(name) }
+    let isUnused = selected.allSatisfy { state in
+      state.problems.contains {
+        $0.identity == report.problem.identity || $0.reportsNoInterface(for: advertisement.source)
       }
     }
-    guard !unused.isEmpty else { return nil }
+    let name = advertisement.interfaces.first {
+      ValidatedConfiguration.interfaceField($0) == report.problem.field
+    }
+    guard isUnused, let name else { return nil }
     var report = report
     report.problem.message =
-      "\(advertisement.source.reference.kindAndName): no selected node can use \(unused.formattedList()): correct spec.interfaces"
+      "\(advertisement.source.reference.kindAndName): no selected node can use \(name): correct spec.interfaces"
     return report
   }
 
@@ -99,14 +102,5 @@ extension ClusterSnapshot {
   /// `quarantined for another 9m because host 02:00:5e:10:00:01 uses it`.
   package func quarantineText(for quarantine: ConfigurationState.Quarantine) -> String {
     "quarantined for another \(quarantine.expirationTime.duration(since: now).ageText) because host \(quarantine.macAddress) uses it"
-  }
-
-}
-
-extension ConfigurationState.Problem {
-  /// Returns whether a warning of `interfaceWarnings` names the interface. Only its message has the names: those of
-  /// missing interfaces are quoted, and those of unusable interfaces start a clause.
-  fileprivate func rejectsInterface(_ name: String) -> Bool {
-    ["\"\(name)\"", " because \(name) ", ", and \(name) "].contains { message.contains($0) }
   }
 }

@@ -32,6 +32,8 @@ package struct InstalledComponents: Sendable, Hashable {
   private(set) var gossipPort: String?
   /// The node selector and the affinity of the speakers, in a Pod that tolerates every taint.
   private(set) var speakerPlacement = PodSpec()
+  /// The tolerations of the speakers, or nil if their DaemonSet is unknown.
+  private(set) var speakerTolerations: [Toleration]?
   private var recordedVersion: String?
 
   /// - Parameters:
@@ -68,6 +70,7 @@ package struct InstalledComponents: Sendable, Hashable {
         ignoresExclusionLabel = containers.hasFlag("ignore-exclude-lb")
         speakerPlacement.nodeSelector = daemonSet.spec?.template.spec.nodeSelector
         speakerPlacement.affinity = daemonSet.spec?.template.spec.affinity
+        speakerTolerations = daemonSet.spec?.template.spec.tolerations ?? []
       }
       all.append(
         Component(

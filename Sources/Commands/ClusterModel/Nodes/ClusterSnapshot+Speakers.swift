@@ -56,6 +56,15 @@ extension ClusterSnapshot {
     knownNodes.filter { components?.speakerPlacement.fits($0) ?? true }
   }
 
+  /// Returns the nodes on which a new speaker Pod could start if the speakers had another node selector.
+  package func nodesAdmittingSpeakers(with nodeSelector: [String: String]?) -> [Node] {
+    var placement = components?.speakerPlacement ?? PodSpec()
+    placement.nodeSelector = nodeSelector
+    placement.hostNetwork = true
+    placement.tolerations = components?.speakerTolerations ?? placement.tolerations
+    return knownNodes.filter(placement.fits)
+  }
+
   /// The selected nodes without a speaker Pod, sorted by name. Empty if the Pods cannot be read.
   package var nodesWithoutSpeakerPod: [Node] {
     guard let speakers else { return [] }

@@ -68,7 +68,8 @@ package struct SessionReport: Sendable {
         }
         sessions.append(
           Session(
-            peer, on: node, status: states[name]?.first { $0.matches(peer, node: name) }?.status,
+            peer, on: node,
+            status: states[name]?.compactMap(\.status).first(where: peer.isDescribed),
             response: responses[name]?.peers?.first { $0.peer == peer.name },
             staleReason: staleReason,
             rejection: errors[name]?.first { $0.rejects(peer.source) }?.message,
@@ -119,23 +120,5 @@ package struct SessionReport: Sendable {
   var downPeersByNode: [String: Set<String>] {
     Dictionary(grouping: sessions.filter(\.isDown), by: \.node)
       .mapValues { Set($0.map(\.peer)) }
-  }
-
-}
-
-extension BGPSessionState {
-  /// Returns whether this object describes the node's session with the peer. frr-k8s identifies a peer by its address,
-  /// with dashes instead of colons in IPv6 addresses.
-  fileprivate func matches(_ peer: ConfiguredPeer, node: String) -> Bool {
-    guard status?.node == node, (status?.vrf ?? "") == peer.vrf, let name = status?.peer else {
-      return false
-    }
-    if name == peer.name { return true }
-    switch peer.endpoint {
-    case .interface(let interface): return name == interface
-    case .address(let address):
-      let text = String(name.map { $0 == "-" ? ":" : $0 })
-      return (IPAddress(name) ?? IPAddress(text)) == address
-    }
   }
 }

@@ -1,5 +1,4 @@
 import KubernetesAPI
-package import MetalLBAPI
 
 extension ConfigurationState {
   /// The annotation in which a speaker reports its BGP sessions, as a JSON array of `BGPSessionState.Status`.
@@ -15,4 +14,9 @@ extension ConfigurationState {
     else { return [] }
     return sessions.filter { metadata.name == "speaker-\($0.node ?? "")" }
   }
+}
+
+extension BGPPeer {
+  /// The type of the condition whose message counts the established sessions, such as `2/3`.
+  package static let sessionsCondition = "SessionsEstablished"
 }
