@@ -56,7 +56,7 @@ struct ExampleValidator: Sendable {
   /// API groups of other projects. Their CRDs are not installed, so only the syntax is checked.
   private static let thirdPartyGroups = [
     "argoproj.io", "config.k8s.io", "coreos.com", "fluxcd.io", "gateway.networking.k8s.io",
-    "openshift.io",
+    "openshift.io", "operatorframework.io",
   ]
 
   private let client: APIClient

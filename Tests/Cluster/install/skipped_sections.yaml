@@ -29,6 +29,7 @@ olm:
   Build a catalog: needs opm and podman
   Subscribe to the operator: needs OLM
   Create the MetalLB resource: needs OLM
+  Install with OLM v1: needs OLM v1; test_olm_v1.py checks the samples
 air-gapped:
   Prepare the files: needs a release build, skopeo and the internet
   Push the images and install: needs skopeo
@@ -46,6 +47,7 @@ uninstall:
   Helm: the chart tests uninstall the chart
   Keep the workloads running: the operator's tests orphan the workloads
   OLM: needs OLM
+  OLM v1: needs OLM v1
   If the namespace is stuck in Terminating: needs a broken installation
 migration:
   List the unused objects: test_manifest_round_trip.py runs it

@@ -206,6 +206,17 @@ def test_annotations_for_plain_http_are_reported_until_they_are_turned_off(api):
         assert plan(resource)[0] == 0
 
 
+@pytest.mark.parametrize("label", ["olm.owner", "olm.operatorframework.io/owner-name"])
+def test_under_olm_the_operator_is_renamed_and_the_old_bundle_is_not_reported(api, label):
+    name = "metallb-operator-controller-manager"
+    operator = workload("Deployment", name, {"control-plane": "controller-manager"}, NAMESPACE)
+    old_bundle = [named(name, operator, labels={label: "metallb"}), named("bundled", autoscaler(name), labels={label: "metallb"})]
+    with api.applied(*INSTALLATIONS["manifest"], *old_bundle, named("own", autoscaler(name))):
+        [problem] = plan()[1]["brokenReferences"]
+    assert " own " in problem
+    assert "use the name metallb-operator-controller)" in problem
+
+
 def test_a_kind_that_cannot_be_read_makes_the_result_inconclusive(api, control_plane):
     groups = ["", "apps", "policy", "metallb.io", "discovery.k8s.io", "networking.k8s.io", "autoscaling.k8s.io", RBAC]
     role = new_object(

@@ -51,7 +51,7 @@ package struct ReferenceChecker {
     let namespace = input.environment.namespace
     let before = SelectableObjects(objects, namespace: namespace)
     let isFromChart = before[ComponentName.controller]?.isFromUpstreamChart == true
-    let usesOLM = before["operator"]?.metadata.labels["olm.owner"] != nil
+    let usesOLM = before["operator"]?.metadata.isManagedByOLM == true
     func isReplaced(_ object: RenderedObject) -> Bool {
       let isLocal = [namespace, ""].contains(object.name.namespace)
       // Upstream's chart does not label all of its monitor Services.
@@ -243,6 +243,6 @@ extension RenderedObject {
     }
     let isFromManifest =
       metadata.name.hasSuffix("webhook-service") || metadata.name == "frr-k8s-metrics-service"
-    return isFromChart || isOwned || isFromManifest
+    return isFromChart || isOwned || metadata.isManagedByOLM || isFromManifest
   }
 }

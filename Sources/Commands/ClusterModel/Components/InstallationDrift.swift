@@ -19,11 +19,17 @@ package struct InstallationDrift: Sendable {
 
 }
 
+extension ObjectMeta {
+  /// Whether the object has the owner label of the Operator Lifecycle Manager (OLM), either the classic one or OLM v1.
+  package var isManagedByOLM: Bool {
+    ["olm.owner", "olm.operatorframework.io/owner-name"].contains(where: labels.keys.contains)
+  }
+}
+
 extension LiveObject {
   /// Helm or the Operator Lifecycle Manager, if either has marked the object as its own.
   package var packageManager: OtherOwner? {
-    let ownerLabels = ["olm.owner", "olm.operatorframework.io/owner-name"]
-    if ownerLabels.contains(where: metadata.labels.keys.contains) {
+    if metadata.isManagedByOLM {
       return OtherOwner(name: "the Operator Lifecycle Manager", page: "olm.md")
     }
     return metadata.annotations["meta.helm.sh/release-name"].map {

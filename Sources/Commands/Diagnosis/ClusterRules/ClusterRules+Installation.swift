@@ -7,7 +7,7 @@ import OperatorRendering
 /// Finds problems with the MetalLB resource, the installed objects and the workloads.
 extension ClusterRules {
   static let reinstallAdvice = Advice.nextStep(
-    "reapply the manifest, Helm chart or Subscription that installed MetalLB")
+    "reapply the manifest, Helm chart, Subscription or ClusterExtension that installed MetalLB")
 
   var notInstalledProblem: Finding {
     guard let other = cluster.location.otherNamespaces.first else {
