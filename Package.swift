@@ -494,7 +494,7 @@ let groups: [[Target]] = [
         name: "metallb",
         dependencies: [
           "ErrorText", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
-          "LegacyConfiguration", "OperatorRendering", "KubectlPlugin",
+          "LegacyConfiguration", "OperatorRendering", "KubectlPlugin", "ChangePlanning",
           "LinuxNetwork", "Timekeeping", "ClusterConfiguration", "CProcess",
           "KubernetesClient", "ControllerRuntime", "FRR", "FRRControl", "HostRules", "HTTPServing",
           "WebhookServer", "PrometheusMetrics",

@@ -79,6 +79,15 @@ extension MigrationPreview {
       assumeChartSwitch(of: workloads, usesBGP: try await mayUseBGP(reader.client))
     }
     try await checkReferences(to: workloads, reader: reader, apiGroups: groups)
+    var installers: [RenderedObject] = []
+    for kind in installerKinds where groups.contains(kind.group) {
+      // A failure does not make the preview inconclusive, because the installer can also run in another cluster.
+      let result = try await reader.read(kind, in: nil, reportsFailure: false) {
+        try await reader.client.list(kind).items
+      }
+      installers += result.items.map { RenderedObject(resource: kind, value: $0) }
+    }
+    checkInstaller(in: workloads + installers)
   }
 
   /// Returns false only if there is no BGP peer, and nothing but the speakers configures frr-k8s.

@@ -42,6 +42,11 @@ extension MigrationReport {
       lines.append("\(brokenReferences.count.counted("reference")) to MetalLB would stop working:")
       lines += brokenReferences.map { "  \($0)" }
     }
+    if !installerSettings.isEmpty {
+      lines.append(
+        "Change \(installerSettings.count.counted("setting")) of the installer for the migration:")
+      lines += installerSettings.map { "  \($0.description)" }
+    }
     if !readFailures.isEmpty {
       lines.append("Some objects were not checked for references to MetalLB:")
       lines += readFailures.map { "  \($0)" }
@@ -63,6 +68,7 @@ extension MigrationReport {
       "unhandledServices": .strings(unhandledServices.map(\.description)),
       "lostSettings": .strings(lostSettings.map(\.description)),
       "brokenReferences": .strings(brokenReferences.map(\.description)),
+      "installerSettings": .strings(installerSettings.map(\.description)),
       "unreadable": .strings(readFailures),
       "prunedFields": prunedFields.json,
       "suggestedResource": suggestedResource ?? .null,

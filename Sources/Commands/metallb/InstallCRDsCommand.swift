@@ -1,4 +1,5 @@
 import ArgumentParser
+import ChangePlanning
 import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
@@ -25,31 +26,38 @@ struct InstallCRDsCommand: AsyncParsableCommand {
       """,
       valueName: "namespace"))
   var namespace = ""
+  @Option(
+    help: .init(
+      """
+      Name of the Pod that runs this command. If upstream's chart is installed, first check \
+      that every node can run that Pod's image.
+      """,
+      valueName: "name"))
+  var nodeCheckPod: String?
+  @Option(
+    name: .customLong("node-check-image"),
+    help: .init(
+      "Another image to check, which must have a shell. Can be repeated.", valueName: "image"))
+  var nodeCheckImages: [String] = []
   @Option(help: .kubeconfig) var kubeconfig: String?
 
   /// The field manager name used by Helm 4, which applies the files in `crds/` on every install. This command must
   /// use the same name. Otherwise, Helm would fail with a conflict on any CRD changed by a newer version.
   private static let fieldManager = "helm"
-  /// The field manager of the conversion webhook, which Helm would remove if it owned the field.
-  private static let conversionFieldManager = "metallb-crds"
 
   func run() async throws {
     let client = try makeClient(component: "install-crds", kubeconfig: kubeconfig)
     let namespace = effectiveNamespace(namespace, client: client)
+    if let nodeCheckPod { try await checkNodes(like: nodeCheckPod, in: namespace, client: client) }
     let resource = CustomResourceDefinitions.resource
-    for (plural, definition, conversion) in try HelmChart.definitions(namespace: namespace) {
+    for (plural, definition) in try HelmChart.definitions(namespace: namespace) {
       let name = "\(plural).\(metalLBGroup)"
-      if let conversion {
-        if try await client.find(resource, name) == nil {
-          _ = try await client.apply(definition, resource, fieldManager: Self.fieldManager)
-        }
-        // Apply the conversion webhook first, because a release of upstream's chart may still own it.
-        let object: JSONValue = [
-          "apiVersion": .string(resource.apiVersion), "kind": .string(resource.kind),
-          "metadata": ["name": .string(name)], "spec": ["conversion": conversion],
-        ]
-        _ = try await client.apply(
-          object, resource, fieldManager: Self.conversionFieldManager, force: true)
+      // Upstream 0.13 has a conversion webhook for AddressPools. An apply cannot remove the fields of other managers.
+      let webhook = ["spec", "conversion", "webhook"]
+      if definition[path: webhook] == nil,
+        try await client.find(resource, name)?[path: webhook] != nil
+      {
+        _ = try await client.patch(resource, name, .merge(["spec": ["conversion": .null]]))
       }
       _ = try await client.apply(definition, resource, fieldManager: Self.fieldManager, force: true)
       print("applied \(name)")
@@ -66,6 +74,22 @@ struct InstallCRDsCommand: AsyncParsableCommand {
       try await client.unlessAbsent(resource) {
         try await client.patch(resource, name, .merge(patch))
       }
+    }
+  }
+
+  /// Waits until every node has run the image. Does nothing unless Pods of upstream's chart run.
+  private func checkNodes(like name: String, in namespace: String, client: APIClient) async throws {
+    while true {
+      let pods = try await client.list(Pod.self, namespace: namespace).items
+      guard pods.contains(where: NodeCheck.isReplaced) else { return }
+      let check = try NodeCheck(
+        jobPod: await client.get(Pod.self, name, namespace: namespace),
+        otherImages: nodeCheckImages, pods: pods,
+        nodes: await client.list(Node.self).items)
+      for pod in check.podsToCreate { _ = try await client.create(pod, Pod.resource) }
+      if !check.failures.isEmpty { throw NodeCheck.Failure(messages: check.failures) }
+      if check.isFinished { return }
+      try await Task.sleep(for: .seconds(2))
     }
   }
 }

@@ -280,6 +280,15 @@ def test_linters_accept_the_chart():
 def test_everything_that_the_hook_job_needs_is_an_earlier_hook():
     objects = yaml.safe_load_all(run([*TEMPLATE, "--show-only", "templates/crds.yaml"], input="networkpolicies: {enabled: true}"))
     weights = {item["kind"]: item["metadata"].get("annotations", {}).get("helm.sh/hook-weight") for item in objects}
-    assert weights == dict.fromkeys(["ServiceAccount", "ClusterRole", "ClusterRoleBinding", "NetworkPolicy"], "-2") | {
-        "Job": "-1"
-    }
+    prerequisites = ["ServiceAccount", "ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding", "NetworkPolicy"]
+    assert weights == dict.fromkeys(prerequisites, "-2") | {"Job": "-1"}
+
+
+@pytest.mark.parametrize("backend, count", [("native", 0), ("frr", 1), ("frr-k8s", 2), ("frr-k8s-external", 0)])
+def test_the_hook_job_checks_the_images_of_the_backend(backend, count):
+    values = {"spec": {"bgpBackend": backend}, "environment": {"FRR_IMAGE": "mirror/frr:1"}}
+    objects = yaml.safe_load_all(run([*TEMPLATE, "--show-only", "templates/crds.yaml"], input=yaml.safe_dump(values)))
+    [job] = [item for item in objects if item["kind"] == "Job"]
+    _, *images = job["spec"]["template"]["spec"]["containers"][0]["args"]
+    assert len(images) == count
+    assert ("--node-check-image=mirror/frr:1" in images) == (count > 0)

@@ -125,7 +125,7 @@ def test_installer_applies_metallb_again_without_a_conflict_or_a_change(control_
     before = snapshot(api, namespace)
     if successors:
         [installer] = successors
-        installer.install("--take-ownership")
+        installer.install("--take-ownership", "--skip-crds")
     installer.upgrade()
     after = snapshot(api, namespace)
     assert {key: after.get(key) for key in before} == before

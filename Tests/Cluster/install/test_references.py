@@ -128,6 +128,8 @@ CASES = {
 def kinds(shared_control_plane):
     shared_control_plane.install_crds()
     shared_control_plane.define("autoscaling.k8s.io/v1", "VerticalPodAutoscaler")
+    shared_control_plane.define("helm.toolkit.fluxcd.io/v2", "HelmRelease")
+    shared_control_plane.define("argoproj.io/v1alpha1", "Application")
     for kind in MONITORING_KINDS:
         shared_control_plane.define(MONITORING_API, kind)
 
@@ -191,6 +193,43 @@ def test_a_switch_of_the_chart_keeps_its_settings_and_the_backend_in_use_but_no_
     assert 'value: "7472"' in rendered
 
 
+def test_the_settings_of_the_installer_that_endanger_a_switch_of_the_chart_are_named(api):
+    def release(name="lb", **upgrade):
+        return new_object("helm.toolkit.fluxcd.io/v2", "HelmRelease", name, "default", spec={"upgrade": upgrade})
+
+    def application(name="lb", **policy):
+        return new_object("argoproj.io/v1alpha1", "Application", name, "default", spec={"syncPolicy": policy})
+
+    flux = {"labels": CHART | {"helm.toolkit.fluxcd.io/name": "lb", "helm.toolkit.fluxcd.io/namespace": "default"}}
+    old_flux = {"labels": flux["labels"] | {"helm.sh/chart": "metallb-0.13.12"}}
+    argo = {"labels": CHART, "annotations": {"argocd.argoproj.io/tracking-id": f"lb:apps/Deployment:{NAMESPACE}/lb-controller"}}
+    old_argo = {"labels": CHART | {"app.kubernetes.io/instance": "default_lb"}}
+    retries = {"retries": 3}
+    cases = [
+        (flux, release(cleanupOnFail=True, remediation=retries), "cleanupOnFail remediation"),
+        (
+            flux,
+            release(disableHooks=True, remediation={"remediateLastFailure": True}, crds="Skip"),
+            "disableHooks remediation crds",
+        ),
+        (flux, release(remediation=retries, strategy={"name": "RetryOnFailure"}, crds="CreateReplace"), ""),
+        (flux, release("other", cleanupOnFail=True), ""),
+        (old_flux, release(), "serverSideApply"),
+        (old_flux, release(serverSideApply="disabled"), ""),
+        (argo, application(automated={}, syncOptions=["PruneLast=true"]), "automated syncOptions"),
+        (argo, application(automated={"prune": True}), ""),
+        (argo, application("other", automated={}), ""),
+        (old_argo, application(automated={}), "automated"),
+    ]
+    for metadata, installer, fields in cases:
+        deployment = controller("lb-controller", LOST)
+        deployment["metadata"] |= metadata
+        with api.applied(deployment, installer, manager="helm-controller"):
+            status, report = plan(None)
+        assert [line.split()[2].split(".")[-1] for line in report["installerSettings"]] == fields.split(), installer
+        assert status == (2 if fields else 0)
+
+
 def test_annotations_for_plain_http_are_reported_until_they_are_turned_off(api):
     with api.applied(controller("controller", KEPT, ANNOTATIONS)):
         status, report = plan()
@@ -231,6 +270,10 @@ def test_a_kind_that_cannot_be_read_makes_the_result_inconclusive(api, control_p
             lambda: attempt(f"kubectl --kubeconfig {kubeconfig} get --raw /api/v1/nodes").returncode == 0, "the role applies"
         )
         status, report = plan(NO_SPEAKERS, "--kubeconfig", kubeconfig)
+        # The user may not read HelmReleases and Applications either, but these are optional.
+        api.delete("Deployment", "controller", NAMESPACE)
+        with api.applied(*INSTALLATIONS["chart"]):
+            assert plan(None, "--kubeconfig", kubeconfig)[1]["unreadable"] == report["unreadable"]
     assert status == 1
     assert report["unreadable"] == [f"cannot read {kind.lower()}s: permission denied" for kind in MONITORING_KINDS]
 

@@ -195,6 +195,10 @@ extension OutputSchema {
       ),
       ("unreadable", .list(.string), "The kinds that could not be checked for such references."),
       (
+        "installerSettings", .list(.string),
+        "The settings to change in the HelmRelease or the Application, if it is readable."
+      ),
+      (
         "prunedFields", .list(.object(prunedField)),
         "The stored fields that this version's CRDs would prune."
       ),

@@ -11,6 +11,8 @@ package struct MigrationPreview: Sendable {
   package private(set) var brokenReferences: [BrokenReference] = []
   /// A message for each kind that could not be checked for references.
   package var readFailures: [String] = []
+  /// The settings of Flux or Argo CD that endanger the switch of the chart.
+  package private(set) var installerSettings: [InstallerSetting] = []
   private var suggestedSpec: MetalLB.Spec
   /// Nil unless the migration replaces upstream's chart with this project's chart.
   private(set) var chartSwitch: ChartSwitch?
@@ -77,6 +79,16 @@ package struct MigrationPreview: Sendable {
     chartSwitch = chart
     renderingInput = chart.input
     losesAffinity = false
+  }
+
+  /// The kinds that ``checkInstaller(in:)`` needs in addition to the workloads.
+  package var installerKinds: [ResourceKind] { chartSwitch == nil ? [] : InstallerSetting.kinds }
+
+  /// Finds the settings to change in the HelmRelease or the Application that has installed the controller.
+  package mutating func checkInstaller(in objects: [RenderedObject]) {
+    let controller = objects.first { SelectableWorkload($0)?.component == ComponentName.controller }
+    guard let controller else { return }
+    installerSettings = objects.flatMap { InstallerSetting.all(in: $0, controller: controller) }
   }
 
   /// Finds the references to MetalLB that the migration would break.

@@ -30,6 +30,8 @@ package struct MigrationReport: Sendable {
   /// The workload settings that would be lost when the operator takes over.
   package private(set) var lostSettings: [WorkloadTakeover.LostSetting] = []
   package private(set) var brokenReferences: [BrokenReference] = []
+  /// The settings of Flux or Argo CD to change for the migration.
+  package private(set) var installerSettings: [InstallerSetting] = []
   /// A message for each kind that could not be checked for references.
   package private(set) var readFailures: [String] = []
   /// The stored fields that this version's CRDs would prune.
@@ -89,6 +91,7 @@ package struct MigrationReport: Sendable {
       services, endpoints: endpoints, in: cluster, migrated: try preview.applied(to: cluster))
     lostSettings = preview.lostSettings
     brokenReferences = preview.brokenReferences
+    installerSettings = preview.installerSettings
     readFailures = preview.readFailures
     suggestedResource = preview.suggestedResource
     suggestedValues = preview.chartSwitch?.values
@@ -96,7 +99,7 @@ package struct MigrationReport: Sendable {
 
   package var hasDifferences: Bool {
     !addressChanges.isEmpty || !moves.isEmpty || !rejectionMessages.isEmpty
-      || !unhandledServices.isEmpty
+      || !unhandledServices.isEmpty || !installerSettings.isEmpty
       || !lostSettings.isEmpty || !prunedFields.isEmpty || !brokenReferences.isEmpty
   }
 

@@ -93,6 +93,11 @@ struct ChartSetting {
             defaultValue: true,
             schema: HelmChart.booleanSchema)
         ]),
+      ChartSetting(
+        name: "checkNodes",
+        description:
+          "Replace a release of upstream's chart only after every ready node has run the new images.",
+        defaultValue: true, schema: HelmChart.booleanSchema),
       podSettings(named: "operator", for: "the operator"),
       podSettings(named: "webhookServer", for: "the webhook server"),
       podSettings(named: "crdJob", for: "the Job that updates the CRDs"),

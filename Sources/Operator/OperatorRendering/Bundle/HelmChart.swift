@@ -25,24 +25,31 @@ package enum HelmChart {
     return object
   }
 
-  /// Returns each CRD in two parts: the file in `crds/`, and the conversion webhook, if there is one.
-  ///
-  /// The conversion webhook refers to the release's namespace, and the files in `crds/` cannot be templates. Helm 4
-  /// applies those files at every installation, so they must not contain a field that is changed afterward.
+  /// Returns the CRDs for a release in a namespace.
   package static func definitions(namespace: String) throws -> [(
-    plural: String, definition: JSONValue, conversion: JSONValue?
+    plural: String, definition: JSONValue
   )] {
     try CustomResourceDefinitions.packaged(namespace: namespace).map { plural, text in
       var definition = inEarlySyncWave(try JSONValue(yaml: text))
       for (key, value) in retentionAnnotations.sorted(by: { $0.key < $1.key }) {
         definition[path: ["metadata", "annotations", key]] = .string(value)
       }
-      let path = ["spec", "conversion"]
-      guard let conversion = definition[path: path], conversion["strategy"] == "Webhook" else {
-        return (plural, definition, nil)
+      return (plural, definition)
+    }
+  }
+
+  /// Returns the files in `crds/`, which cannot be templates.
+  ///
+  /// A conversion webhook names the default namespace, and the Job corrects it. The webhook cannot be omitted: Flux
+  /// applies these files over upstream's CRDs before any hook, which would leave a `caBundle` without a webhook.
+  private static func definitionFiles() throws -> [OperatorBundle.File] {
+    try definitions(namespace: Installation.defaultNamespace).map { plural, definition in
+      var definition = definition
+      if definition[path: ["spec", "conversion", "webhook"]] != nil {
+        // Argo CD would revert the Job's correction.
+        definition[path: ["metadata", "annotations", "argocd.argoproj.io/hook"]] = "Skip"
       }
-      definition[path: path] = nil
-      return (plural, definition, conversion)
+      return OperatorBundle.File(path: "crds/\(plural).yaml", text: try definition.yamlText())
     }
   }
 
@@ -77,9 +84,7 @@ package enum HelmChart {
       "@FRRK8S_IMAGE@": images.effectiveFRRK8sImage,
       "@CRD_NAMES@": JSONValue.array(names).jsonText,
     ])
-    files += try definitions(namespace: Installation.defaultNamespace).map {
-      OperatorBundle.File(path: "crds/\($0.plural).yaml", text: try $0.definition.yamlText())
-    }
+    files += try definitionFiles()
     return files.sorted { $0.path < $1.path }
   }
 
