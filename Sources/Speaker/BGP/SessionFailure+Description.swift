@@ -26,7 +26,7 @@ extension SessionFailure: CustomStringConvertible {
     switch self {
     case .notConnected(let error): error.description
     case .rejected:
-      "the peer accepts connections but closes them immediately: it has no neighbor configured for this node's address, is backing off after an error, or still holds the previous session"
+      "the peer accepts connections but closes them immediately: it may have no neighbor configured for this node's address, be backing off after an error, still hold the previous session, or be waiting for BFD, which needs spec.bfdProfile and a spec.peerAddress that is not a virtual (VRRP) address"
     case .rejectedAfterCease(let message):
       "the peer is closing all connections after sending \(message): either the session is still shut down on the peer, or this node is no longer configured as a neighbor"
     case .noOpen:

@@ -5,8 +5,8 @@ package import NetworkAddresses
 package enum SessionFailure: Error, Sendable, Hashable {
   /// The TCP connection failed.
   case notConnected(ConnectionError)
-  /// The peer accepted the connection, then closed it without sending an OPEN or a reason. The peer has no
-  /// configuration for this node, is backing off after an error, or still holds the previous session.
+  /// The peer accepted the connection, then closed it without sending an OPEN or a reason. The peer may have no
+  /// configuration for this node, be backing off after an error, still hold the previous session, or be waiting for BFD.
   case rejected
   /// Like ``rejected``, but the peer previously closed a session with this Cease. Either the session is still
   /// administratively shut down on the peer, or the peer has lost its configuration.

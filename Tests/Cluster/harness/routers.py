@@ -24,25 +24,28 @@ SYSTEM_FILES = {
 class Router:
     """A host on the nodes' network, whose addresses end in `number`. It runs until the ExitStack `cleanup` is closed.
 
-    `name` is a directory in .build/routers, where hack/test unpacks the packages.
+    `package` is a directory in .build/routers, where hack/test unpacks the packages. It is also the host's default name.
+    `extra` is added to the sample configuration.
     """
 
-    def __init__(self, lab: Lab, cleanup: contextlib.ExitStack, name: str, number: int) -> None:
+    def __init__(
+        self, lab: Lab, cleanup: contextlib.ExitStack, package: str, number: int, name: str = "", extra: str = ""
+    ) -> None:
         self.lab = lab
-        self.name = name
-        self.root = ROOT / ".build/routers" / name
+        self.name = name or package
+        self.root = ROOT / ".build/routers/hosts" / self.name
         self.addresses = {version: re.sub(r"\w+$", str(number), lab.address(version=version)) for version in (4, 6)}
         self._cleanup = cleanup
         subnet = self.addresses[4].rpartition(".")[0]
-        sample = (SAMPLES / f"{self.software}.conf").read_text()
+        sample = extra + (SAMPLES / f"{self.software}.conf").read_text()
         self.configuration = re.sub(r"192\.0\.2\.1\b", self.addresses[4], sample).replace("192.0.2", subnet)
         # FRR prefers link-local next hops.
         self._nodes_by_address = {
             address: node for node in lab.nodes for address in re.findall(r"inet6? (\S+)/", lab.on(node, "ip address show eth0"))
         }
         self._connect()
-        self._processes = [cleanup.enter_context(Background("ip -tshort -oneline monitor route", netns=lab.netns(name)))]
-        self._mount()
+        self._processes = [cleanup.enter_context(Background("ip -tshort -oneline monitor route", netns=lab.netns(self.name)))]
+        self._mount(package)
         self._write_configuration(self.configuration)
         self._start()
 
@@ -57,11 +60,12 @@ class Router:
             ip link set lo up; ip link set eth0 up"""
         self.lab.on(self.name, script)
 
-    def _mount(self):
+    def _mount(self, package):
+        run(["mount", "--mkdir", "--bind", ROOT / ".build/routers" / package, self.root])
+        self._cleanup.callback(run, ["umount", "--lazy", self.root])
         for directory in "dev", "etc", "proc", "run", "tmp", "var":
             kind = "proc" if directory == "proc" else "tmpfs"
             run(["mount", "--mkdir", "-t", kind, kind, self.root / directory])
-            self._cleanup.callback(run, ["umount", "--lazy", self.root / directory])
         script = "cp -a /dev/{null,urandom} dev; mkdir -p {etc,run}/{bird,frr} etc/pam.d var/{lib,tmp}/frr; ln -s ../run var/run"
         run(script, cwd=self.root)
         for path, text in SYSTEM_FILES.items():
@@ -137,3 +141,7 @@ class FRR(Router):
 
     def restore(self) -> None:
         self._run("vtysh", "--boot")
+
+
+# The class for each package.
+ROUTERS = {"bookworm-frr": FRR, "trixie-frr": FRR, "bookworm-bird2": BIRD, "trixie-bird2": BIRD, "trixie-bird3": BIRD}

@@ -17,7 +17,7 @@ import yaml
 from harness import ROOT, faults
 from harness.api import metallb_object
 from harness.installation import Installation
-from harness.routers import BIRD, FRR, SAMPLES
+from harness.routers import ROUTERS, SAMPLES
 from harness.traffic import Requests, Streams, connects, ip_version, repeating, wait_until_serving
 from harness.waiting import wait_until, wait_until_empty
 
@@ -29,7 +29,6 @@ pytestmark = [
 ]
 each_node = pytest.mark.parametrize("node", ["node-1", "node-2", "node-3"])
 
-ROUTERS = {"bookworm-frr": FRR, "trixie-frr": FRR, "bookworm-bird2": BIRD, "trixie-bird2": BIRD, "trixie-bird3": BIRD}
 HOLD_TIME = 9
 DEFAULT_SCAN_TIME = 60
 # The fallbacks are BIRD's default scan time, and the hold timer, which expires 6 to 9 s after a crash.

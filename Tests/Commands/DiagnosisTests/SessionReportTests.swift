@@ -191,6 +191,13 @@ import Testing
     #expect(session?.isEstablished == true)
   }
 
+  @Test func `The fix for a router that sends no BFD packets mentions virtual addresses`() {
+    var response = response(.established)
+    response.peers?[0].bfd = .down
+    let session = SessionReport(clusterWithPeer(), responses: ["worker-1": response]).sessions.first
+    #expect(session?.nextStep?.mentions("3784", "10.0.0.1", "VRRP") == true)
+  }
+
   @Test func `A peer that selects no node produces a warning`() {
     var snapshot = clusterWithPeer()
     snapshot.sources.bgpPeers?.append(

@@ -77,7 +77,9 @@ extension SessionReport.Session {
       lastError = "BFD: \(error)"
     } else if reportedState?.bfd == .down {
       lastError = "BFD: no packets received from the router"
-      nextStep = "enable BFD for this neighbor on the router, and allow UDP ports 3784 and 4784"
+      // A router sends BFD packets from its own address, so they match no session with its virtual address.
+      nextStep =
+        "enable BFD for this neighbor on the router, and allow UDP ports 3784 and 4784; if \(address) is a virtual (VRRP) address, peer with each router's own address instead"
     }
     if lastError == nil, let setting = reportedState?.pendingSettings?.first {
       lastError = "the new \(setting) takes effect when the session is reestablished"
