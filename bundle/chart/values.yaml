@@ -39,6 +39,9 @@ networkpolicies:
   # Create NetworkPolicies for the MetalLB Pods.
   enabled: true
 
+# Replace a release of upstream's chart only after every ready node has run the new images.
+checkNodes: true
+
 # Placement and resources of the operator.
 operator:
   # Node selector. If null, the controller's node selector is used.

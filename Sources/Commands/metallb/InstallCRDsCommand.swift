@@ -79,6 +79,7 @@ struct InstallCRDsCommand: AsyncParsableCommand {
 
   /// Waits until every node has run the image. Does nothing unless Pods of upstream's chart run.
   private func checkNodes(like name: String, in namespace: String, client: APIClient) async throws {
+    var reportedNodes: Set<String> = []
     while true {
       let pods = try await client.list(Pod.self, namespace: namespace).items
       guard pods.contains(where: NodeCheck.isReplaced) else { return }
@@ -86,9 +87,21 @@ struct InstallCRDsCommand: AsyncParsableCommand {
         jobPod: await client.get(Pod.self, name, namespace: namespace),
         otherImages: nodeCheckImages, pods: pods,
         nodes: await client.list(Node.self).items)
-      for pod in check.podsToCreate { _ = try await client.create(pod, Pod.resource) }
       if !check.failures.isEmpty { throw NodeCheck.Failure(messages: check.failures) }
       if check.isFinished { return }
+      for (index, pod) in check.podsToCreate.enumerated() {
+        do {
+          _ = try await client.create(pod, Pod.resource)
+        } catch let error as KubernetesError where error.isForbidden {
+          // The Pods that are still running may have used up a ResourceQuota.
+          if index > 0 || !check.pendingNodes.isEmpty { break }
+          throw NodeCheck.Failure(messages: ["no Pod can check the nodes (\(error))"])
+        }
+      }
+      if !check.pendingNodes.isEmpty, check.pendingNodes != reportedNodes {
+        reportedNodes = check.pendingNodes
+        print("waiting for the image to run on \(reportedNodes.sorted().joined(separator: ", "))")
+      }
       try await Task.sleep(for: .seconds(2))
     }
   }

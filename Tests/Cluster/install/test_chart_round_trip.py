@@ -54,7 +54,9 @@ class ChartTrip(RoundTrip):
         """Starts a section, and kills it as soon as Helm has created an object of the kind `once_created`."""
 
         def identifiers():
-            return {item["metadata"]["uid"] for item in self.api.list(once_created, NAMESPACE)}
+            # The hook has a Role of its own.
+            items = self.api.list(once_created, NAMESPACE, fields="metadata.name!=metallb-crds")
+            return {item["metadata"]["uid"] for item in items}
 
         before = identifiers()
         with Background(self.substituted(guide.commands(f"docs/installation/{page}.md", heading)), cwd=self.directory) as section:

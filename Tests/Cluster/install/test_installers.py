@@ -137,7 +137,7 @@ def test_installer_applies_metallb_again_without_a_conflict_or_a_change(control_
         assert "kubernetes.io/arch" in json.dumps(pod["affinity"])
 
     installer.uninstall()
-    installer.install()
+    installer.install(*["--skip-crds"] * len(successors))
     assert conversion_webhook(api)["service"]["namespace"] == namespace
 
 

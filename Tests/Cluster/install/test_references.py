@@ -252,7 +252,7 @@ def test_under_olm_the_operator_is_renamed_and_the_old_bundle_is_not_reported(ap
     old_bundle = [named(name, operator, labels={label: "metallb"}), named("bundled", autoscaler(name), labels={label: "metallb"})]
     with api.applied(*INSTALLATIONS["manifest"], *old_bundle, named("own", autoscaler(name))):
         [problem] = plan()[1]["brokenReferences"]
-    assert " own " in problem
+    assert "/own " in problem
     assert "use the name metallb-operator-controller)" in problem
 
 

@@ -51,8 +51,9 @@ struct NodeCheckTests {
     let result = try check(pods: speakers + [earlier], nodes: nodes)
     #expect(
       result.podsToCreate.map { $0[path: ["spec", "nodeName"]]?.stringValue } == ["a", "edge"])
-    let containers = result.podsToCreate.first?["spec"]?.elements("containers") ?? []
-    #expect(containers.map { $0["image"]?.stringValue } == ["new", "frr"])
+    let specs = try result.podsToCreate.map { try $0.decode(Pod.self).spec }
+    #expect(specs.map { $0?.containers?.compactMap(\.image) } == [["new"], ["new", "frr"]])
+    #expect(specs.map { $0?.hostNetwork } == [false, true])
     #expect(!result.isFinished)
   }
 
@@ -74,9 +75,12 @@ struct NodeCheckTests {
     #expect(result.failures.count == failures)
   }
 
-  @Test func `A full node does not stop the migration`() throws {
-    let existing = try checkPod(status: "{phase: Failed, reason: OutOfpods}")
+  @Test(arguments: [("OutOfpods", 0), ("Evicted", 1)])
+  func `A rejected Pod stops the migration, unless its node is only full`(
+    reason: String, failures: Int
+  ) throws {
+    let existing = try checkPod(status: "{phase: Failed, reason: \(reason)}")
     let result = try check(pods: [existing], nodes: [node("a")])
-    #expect(result.isFinished && result.failures.isEmpty)
+    #expect(result.isFinished && result.failures.count == failures)
   }
 }

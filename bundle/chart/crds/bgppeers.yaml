@@ -7,6 +7,7 @@ metadata:
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/hook: Skip
 spec:
   group: metallb.io
   names:
@@ -17,6 +18,17 @@ spec:
     plural: bgppeers
     singular: bgppeer
   scope: Namespaced
+  conversion:
+    strategy: Webhook
+    webhook:
+      conversionReviewVersions:
+      - v1
+      - v1beta1
+      clientConfig:
+        service:
+          name: metallb-webhook-service
+          namespace: metallb-system
+          path: /convert
   versions:
   - name: v1beta2
     served: true

@@ -1,6 +1,8 @@
-{{/* Helm never upgrades CRDs, so this hook Job applies them after an installation and before each upgrade or rollback. */}}
+{{/* Helm never upgrades CRDs, so this hook Job applies them after an installation and before each upgrade or rollback.
+In a migration from upstream's chart, it first checks that the nodes can run the image. */}}
 {{- $hooks := dict "helm.sh/hook" "post-install,pre-upgrade,pre-rollback" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 {{- $pod := include "metallb.crdPod" . }}
+{{- $checksNodes := ne (toJson .Values.checkNodes) "false" }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -27,6 +29,34 @@ rules:
   resources: [customresourcedefinitions]
   resourceNames: ["addresspools.metallb.io","bfdprofiles.metallb.io","bgpadvertisements.metallb.io","bgppeers.metallb.io","bgpsessionstates.frrk8s.metallb.io","communities.metallb.io","configurationstates.metallb.io","frrconfigurations.frrk8s.metallb.io","frrk8sconfigurations.frrk8s.metallb.io","frrnodestates.frrk8s.metallb.io","ipaddresspools.metallb.io","l2advertisements.metallb.io","metallbs.metallb.io","servicebgpstatuses.metallb.io","servicel2statuses.metallb.io"]
   verbs: [get, patch]
+{{- if $checksNodes }}
+- apiGroups: [""]
+  resources: [nodes]
+  verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: metallb-crds
+  namespace: {{ .Release.Namespace }}
+  annotations:
+    {{- toYaml $hooks | nindent 4 }}
+rules:
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [create, get, list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: metallb-crds
+  namespace: {{ .Release.Namespace }}
+  annotations:
+    {{- toYaml $hooks | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: metallb-crds}
+subjects:
+- {kind: ServiceAccount, name: metallb-crds, namespace: {{ .Release.Namespace }}}
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -46,6 +76,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   annotations:
     {{- set $hooks "helm.sh/hook-weight" "-1" | toYaml | nindent 4 }}
+    helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 3
   activeDeadlineSeconds: 3600
@@ -84,6 +115,18 @@ spec:
       - name: crds
         image: {{ include "metallb.image" . }}
         command: [/metallb, install-crds]
+        {{- if ne (toJson .Values.checkNodes) "false" }}
+        {{- $images := dict "FRR_IMAGE" "quay.io/frrouting/frr:10.6.2" "FRRK8S_IMAGE" "quay.io/metallb/frr-k8s:v0.0.27" }}
+        {{- range include "metallb.variables" . | fromYamlArray }}{{ $_ := set $images .name .value }}{{ end }}
+        {{- $imagesByBackend := dict "frr" (list $images.FRR_IMAGE) "frr-k8s" (list $images.FRR_IMAGE $images.FRRK8S_IMAGE) }}
+        args:
+        - --node-check-pod=$(POD_NAME)
+        {{- range get $imagesByBackend (toString (include "metallb.spec" . | fromYaml).bgpBackend) | default list }}
+        - --node-check-image={{ . }}
+        {{- end }}
+        env:
+        - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        {{- end }}
         resources: {{ include "metallb.resources" (list . "crdJob") }}
         securityContext:
           allowPrivilegeEscalation: false

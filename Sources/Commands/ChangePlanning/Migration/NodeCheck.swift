@@ -25,8 +25,11 @@ package struct NodeCheck: Sendable {
   package private(set) var podsToCreate: [JSONValue] = []
   /// A message for each node that cannot run the image.
   package private(set) var failures: [String] = []
+  /// The nodes whose Pod has no result yet.
+  package private(set) var pendingNodes: Set<String> = []
+
   /// Whether no node is left to wait for.
-  package private(set) var isFinished = true
+  package var isFinished: Bool { podsToCreate.isEmpty && pendingNodes.isEmpty }
 
   /// Returns whether a Pod in MetalLB's namespace is a controller or a speaker of upstream's chart.
   package static func isReplaced(_ pod: Pod) -> Bool {
@@ -39,10 +42,10 @@ package struct NodeCheck: Sendable {
   ///
   /// - Parameters:
   ///   - jobPod: The Pod that runs the check.
-  ///   - otherImages: The images of the BGP backend.
+  ///   - otherImages: The images of the BGP backend, which only the nodes of speakers need.
   ///   - pods: The Pods in MetalLB's namespace.
   package init(jobPod: Pod, otherImages: [String], pods: [Pod], nodes: [Node]) throws {
-    let upstreamNodes = Set(pods.filter(Self.isReplaced).compactMap { $0.spec?.nodeName })
+    let replacedByNode = Dictionary(grouping: pods.filter(Self.isReplaced)) { $0.spec?.nodeName }
     let owners = jobPod.metadata.ownerReferences.map {
       OwnerReference(apiVersion: $0.apiVersion, kind: $0.kind, name: $0.name, uid: $0.uid)
     }
@@ -52,28 +55,35 @@ package struct NodeCheck: Sendable {
     let checksByNode = Dictionary(grouping: checks) { $0.spec?.nodeName }
     for node in nodes where node.isReady {
       let name = node.metadata.name
-      guard upstreamNodes.contains(name) || jobPod.spec?.fits(node) == true else { continue }
+      let replaced = replacedByNode[name, default: []]
+      guard !replaced.isEmpty || jobPod.spec?.fits(node) == true else { continue }
       if let check = checksByNode[name]?.first {
         record(check, on: name)
       } else {
+        let hasSpeaker = replaced.contains { $0.component == .speaker }
         podsToCreate.append(
-          try Self.pod(on: name, like: jobPod, otherImages: otherImages, owners: owners))
-        isFinished = false
+          try Self.pod(
+            on: name, like: jobPod, otherImages: hasSpeaker ? otherImages : [],
+            usesHostNetwork: hasSpeaker, owners: owners))
       }
     }
   }
 
   private mutating func record(_ check: Pod, on node: String) {
     // A kubelet that rejects this Pod for lack of resources would still admit a speaker, which has a higher priority.
-    if check.hasExited { return }
-    for container in check.spec?.containers ?? [] {
+    if check.status?.reason?.hasPrefix("OutOf") == true { return }
+    if check.status?.phase == "Failed" {
+      return failures.append("node \(node) cannot run a Pod (\(check.status?.reason ?? "Failed"))")
+    }
+    // An admission webhook may have added other containers.
+    for container in check.spec?.containers ?? [] where container.name.hasPrefix("image-") {
       let state = check.status?.containerStatuses?.first { $0.name == container.name }?.state
       if state?[path: ["terminated", "exitCode"]] == 0 { continue }
       let problem = state?["waiting"] ?? state?["terminated"]
       guard let reason = problem?["reason"]?.stringValue,
         !["ContainerCreating", "PodInitializing"].contains(reason)
       else {
-        isFinished = false
+        pendingNodes.insert(node)
         continue
       }
       let details = problem?["message"]?.stringValue.map { ": \($0)" } ?? ""
@@ -83,7 +93,8 @@ package struct NodeCheck: Sendable {
   }
 
   private static func pod(
-    on node: String, like jobPod: Pod, otherImages: [String], owners: [OwnerReference]
+    on node: String, like jobPod: Pod, otherImages: [String], usesHostNetwork: Bool,
+    owners: [OwnerReference]
   ) throws -> JSONValue {
     let source = jobPod.spec?.containers?.first { $0.command?.first == "/metallb" }
     var spec = PodSpec()
@@ -99,8 +110,8 @@ package struct NodeCheck: Sendable {
     // The service account lists the image pull Secrets.
     spec.serviceAccountName = jobPod.spec?.serviceAccountName
     spec.automountServiceAccountToken = false
-    // Like the speakers, these Pods do not depend on a network plugin.
-    spec.hostNetwork = true
+    // The node of a speaker may lack a network plugin, and without speakers, Pod Security may forbid the host network.
+    spec.hostNetwork = usesHostNetwork
     spec.securityContext = jobPod.spec?.securityContext
     var metadata = ObjectMeta(name: "", namespace: jobPod.metadata.namespace)
     metadata.generateName = "metallb-\(name)-"
