@@ -194,15 +194,18 @@ package final class LeaderElector: ServiceLifecycle.Service {
         continue
       }
     }
+    var delay = timing.renewInterval
     while let deadline = state.withLock({ $0.election.leadershipDeadline }) {
-      try await time.sleep(until: min(deadline, time.now.advanced(by: timing.retryPeriod)))
+      try await time.sleep(until: min(deadline, time.now.advanced(by: delay)))
       guard time.now < deadline else { break }
       let remaining = time.now.duration(to: deadline)
       do {
         // Cancel the renewal at the deadline, because leadership has been lost by then.
         guard try await time.withTimeout(remaining, { try await self.tryAcquireOrRenew() }) ?? true
         else { break }
+        delay = timing.renewInterval
       } catch let error as KubernetesError {
+        delay = timing.retryPeriod
         let isOutage = [.connection, .timeout, .serverError].contains(error.failure)
         if isOutage { state.withLock { $0.hasSeenOutage = true } }
         logger.warning(

@@ -1,21 +1,25 @@
 internal import KubernetesAPI
 internal import KubernetesClient
 
-/// The timing parameters of a lease. They must satisfy `duration` > `renewDeadline` > `retryPeriod`.
+/// The timing parameters of a lease. They must satisfy `duration` > `renewDeadline` > `renewInterval` ≥ `retryPeriod`.
 package struct LeaseTiming: Sendable, Hashable {
   /// How long other candidates wait after the last renewal before they can take over the lease.
   package var duration: Duration
   /// How long the leader keeps trying to renew the lease before it gives up leadership.
   package var renewDeadline: Duration
-  /// The interval between attempts to acquire or renew the lease.
+  /// The interval between successful renewals, each of which is a write to etcd.
+  package var renewInterval: Duration
+  /// The interval between attempts to acquire the lease, and after a failed renewal.
   package var retryPeriod: Duration
 
+  /// - Parameter renewInterval: The default is `retryPeriod`.
   package init(
     duration: Duration = .seconds(15), renewDeadline: Duration = .seconds(10),
-    retryPeriod: Duration = .seconds(2)
+    renewInterval: Duration? = nil, retryPeriod: Duration = .seconds(2)
   ) {
     self.duration = duration
     self.renewDeadline = renewDeadline
+    self.renewInterval = renewInterval ?? retryPeriod
     self.retryPeriod = retryPeriod
   }
 

@@ -17,18 +17,22 @@ package struct OperatorOptions: Sendable {
   /// How long a rollout can go without progress before the operator reports it as stalled. The default is the same
   /// as for a Deployment's `progressDeadlineSeconds`.
   package var progressDeadline = Duration.seconds(600)
-  /// The identity for leader election, made unique by adding a random suffix to the Pod's name.
+  /// The identity for leader election, normally the Pod's name.
   package var identity: String
 
   package init(
     environment: OperatorEnvironment, usesLeaderElection: Bool = false,
-    leaseTiming: LeaseTiming = LeaseTiming(), identity: String
+    leaseTiming: LeaseTiming = Self.defaultLeaseTiming, identity: String
   ) {
     self.environment = environment
     self.usesLeaderElection = usesLeaderElection
     self.leaseTiming = leaseTiming
     self.identity = identity
   }
+
+  /// Renews rarely, because a takeover after a crash is not urgent. A normal restart releases the Lease.
+  package static let defaultLeaseTiming = LeaseTiming(
+    duration: .seconds(45), renewDeadline: .seconds(30), renewInterval: .seconds(12))
 
   /// The name of the Lease for leader election. Upstream's operator uses the same Lease.
   package static let leaseName = "metallb.io.metallboperator"

@@ -104,6 +104,42 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
+  @Test func `a slow lease retries a failed renewal at the usual pace`() async throws {
+    let clock = ManualClock()
+    let start = clock.now
+    let stored = LeaseCreateStub()
+    let renewals = Mutex<[Duration]>([])
+    try await ScriptedServer.run { request, response in
+      if request.method == "GET" { return try await response.send(404, Self.leaseNotFound) }
+      if request.method == "PUT" { renewals.withLock { $0.append(start.duration(to: clock.now)) } }
+      if renewals.withLock({ $0.count }) == 1 {
+        try await response.send(403, ["kind": "Status", "reason": "Forbidden"])
+      } else {
+        try await response.send(200, stored.response(to: request.body))
+      }
+    } _: { server in
+      let elector = LeaderElector(
+        client: APIClient(configuration: server.configuration),
+        lease: NamespacedName(namespace: "ns", name: "lease"), identity: "a",
+        timing: LeaseTiming(
+          duration: .seconds(600), renewDeadline: .seconds(300), renewInterval: .seconds(12)),
+        time: TimeSource(clock: clock), logger: noOpLogger)
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        group.addTask { try await elector.run() }
+        for seconds in [12, 14, 26] {
+          let next = start.advanced(by: .seconds(seconds))
+          while !clock.deadlines.contains(next) {
+            try Task.checkCancellation()
+            await Task.yield()
+          }
+          if seconds < 26 { clock.advance(to: next) }
+        }
+        #expect(renewals.withLock { $0 } == [.seconds(12), .seconds(14)])
+        group.cancelAll()
+      }
+    }
+  }
+
   @Test func `a lease is released at shutdown even if its create response is lost`() async throws {
     let stored = Mutex<JSONValue?>(nil)
     let (creations, created) = AsyncStream<Void>.makeStream()
