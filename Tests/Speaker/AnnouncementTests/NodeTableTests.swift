@@ -1,3 +1,4 @@
+import ClusterConfiguration
 import KubernetesAPI
 import NetworkAddresses
 import Testing
@@ -63,6 +64,19 @@ import Testing
       [Self.node("a"), Self.node("b"), Self.node("c", message: kubeletMessage)],
       isEquivalent: ==)
     #expect(table.view.members == ["a"])
+  }
+
+  @Test(arguments: [false, true])
+  mutating func `A cordon affects the candidates only if drainOn names it`(isNamed: Bool) {
+    var metadata = Self.metadata(2)
+    metadata.drainOn = isNamed ? [.cordoned] : [.outOfService]
+    table.setMember("b", to: GossipMember(.alive, metadata: metadata.encoded))
+    _ = table.takeChanges()
+    var cordoned = Self.node("b")
+    cordoned.spec = Node.Spec()
+    cordoned.spec?.unschedulable = true
+    table.setNodes([Self.node("a"), cordoned, Self.node("c")], isEquivalent: ==)
+    #expect(table.takeChanges().affectsCandidates == isNamed)
   }
 
   @Test mutating func `An upstream speaker disables all extensions while it is a member`() {

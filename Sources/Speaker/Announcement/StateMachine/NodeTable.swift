@@ -288,7 +288,9 @@ struct NodeTable: Sendable {
       return
     }
     if new?.speaker != old?.speaker { changes.speakers.insert(name) }
-    if old.map(Candidacy.init) != new.map(Candidacy.init) { changes.affectsCandidates = true }
+    let before = old.map { Candidacy($0, defaultDrainOn: view.defaultDrainOn) }
+    let after = new.map { Candidacy($0, defaultDrainOn: view.defaultDrainOn) }
+    if before != after { changes.affectsCandidates = true }
   }
 
   private func speaker(of name: String, _ node: NodeState, isServing: Bool) -> NodeState.Speaker {
@@ -318,8 +320,9 @@ struct NodeTable: Sendable {
     /// Whether the speaker has yet to show whether it supports the extensions.
     var isAwaited: Bool
 
-    init(_ state: NodeState) {
+    init(_ state: NodeState, defaultDrainOn: Set<DrainTrigger>) {
       (node, hasLostNetwork) = (state, state.hasLostNetwork)
+      node.drainTriggers.formIntersection(state.metadata?.drainOn ?? defaultDrainOn)
       isAwaited = state.speaker == .unreachable && state.metadata == nil
       (node.gossip, node.speaker) = (nil, state.isMember ? .running : .absent)
       node.hasReadyPod = state.hasReadyPod && !state.isMember
