@@ -120,6 +120,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   /// The MetalLB resource is `Degraded` or `Stalled`.
   case degraded = "Degraded"
   case nodesWithoutSpeaker = "NodesWithoutSpeaker"
+  case inactiveOption = "InactiveOption"
   case objectRejected = "ObjectRejected"
   /// The configuration is valid, but is most likely a mistake.
   case likelyMistake = "LikelyMistake"

@@ -61,12 +61,12 @@ class Event:
 class Cluster:
     """Has the Services in STREAMS, with a Pod on each node. The last node owns all layer 2 addresses."""
 
-    def __init__(self, lab, cleanup, implementation):
+    def __init__(self, lab, cleanup, implementation, extensions=None):
         self.lab = lab
         self.owner = lab.nodes[-1]
         # The operator and the controller stay off the node that fails, so that they do not slow down its recovery.
         with self.taint(self.owner, "NoSchedule"):
-            self.installation = installation = Installation(lab, implementation)
+            self.installation = installation = Installation(lab, implementation, extensions)
         cleanup.enter_context(faults.second_network(lab))
         layer2 = self.owned_addresses(lab.address())
         self.layer2 = {

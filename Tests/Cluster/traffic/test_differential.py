@@ -12,12 +12,14 @@ import statistics
 
 import pytest
 
+from harness.installation import PRODUCTION
 from traffic.events import STREAMS, Cluster, Event, Loss
 
 DIRECTORY = pathlib.Path(__file__).parent
 TABLES = {"ours": DIRECTORY / "our_losses.tsv", "upstream": DIRECTORY / "upstream_losses.tsv"}
 IS_RECORDING = os.environ.get("METALLB_UPDATE_GOLDEN") == "1"
 CLUSTERS = {name: functools.partial(Cluster, implementation=name) for name in TABLES}
+CLUSTERS["production"] = functools.partial(Cluster, implementation="ours", extensions=PRODUCTION)
 
 REGRESSIONS = {
     Event(3, "carrier", "all", 4): "switch_restarts",
@@ -110,7 +112,7 @@ def measure(lab, implementation, event):
     cluster = lab.share(CLUSTERS[implementation])
     runs = [cluster.measure(event) for _ in range(3 if is_random(event) else 1)]
     print("row:", event, *combine(max).values())
-    if IS_RECORDING:
+    if IS_RECORDING and implementation in TABLES:
         record(implementation, event, combine(max))
     return combine(statistics.median)
 
@@ -171,15 +173,24 @@ def limit(event, service):
     return Loss(streams, 2 * seconds if REGRESSIONS.get(event) in IN_CI else seconds)
 
 
-@pytest.mark.parametrize("event", [case(event, "ci" if REGRESSIONS.get(event) in IN_CI else "release") for event in EVENTS])
-def test_no_more_is_lost_than_with_upstream(lab, event):
+def assert_within_limits(losses, event):
     excess = []
-    for service, ours in measure(lab, "ours", event).items():
+    for service, ours in losses.items():
         most = limit(event, service)
         print(line := f"{service}: {ours}, limit {most}")
         if ours.streams > most.streams or ours.seconds > most.seconds:
             excess.append(line)
     assert not excess, "broken streams/seconds of failed connections"
+
+
+@pytest.mark.parametrize("event", [case(event, "ci" if REGRESSIONS.get(event) in IN_CI else "release") for event in EVENTS])
+def test_no_more_is_lost_than_with_upstream(lab, event):
+    assert_within_limits(measure(lab, "ours", event), event)
+
+
+@pytest.mark.parametrize("event", [case(event, "release") for event in EVENTS])
+def test_the_failover_options_lose_no_more_than_the_defaults(lab, event):
+    assert_within_limits(measure(lab, "production", event), event)
 
 
 @pytest.mark.parametrize("event", [case(event, "upstream") for event in EVENTS])

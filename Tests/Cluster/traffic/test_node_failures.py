@@ -8,7 +8,7 @@ import time
 import pytest
 
 from harness import NAMESPACE, faults
-from harness.api import condition
+from harness.api import condition, metallb_object
 from harness.commands import Background, run
 from harness.traffic import Requests, Streams, wait_until_serving
 from harness.waiting import seconds_until, wait_until
@@ -110,6 +110,30 @@ def test_new_connections_avoid_the_pods_of_a_dead_node(lab, installation):
         assert condition(lab.api.get("Node", node), "Ready")["status"] == "True"
         assert f"{node} has failed: new connections are no longer sent to web-" in run("metallb explain web --history")
     wait_until(lambda: is_pod_ready(lab, node), "the Pod is ready again", 60)
+
+
+@pytest.mark.timeout(900)
+@pytest.mark.extensions(failover={"failedNodePods": "MarkNotReady"})
+def test_the_last_connection_fails_soon_after_any_node_crashes(lab, installation, record_property):
+    """Two of the three nodes run a controller, so one crash hits the leader."""
+    lab.api.apply(metallb_object("BFDProfile", "router"))
+    services = installation.serve(bgp_policy="Cluster", bfdProfile="router")
+    outages = {}
+    for node in lab.nodes:
+        wait_until(lambda: lab.birdc("show bfd sessions").count(" Up ") == len(lab.nodes), "BFD is up")
+        with Requests(services.layer2[:1]) as layer2, Requests(services.routed[:1]) as routed:
+            with faults.hidden_from_kubernetes(lab, node), faults.isolated(lab, node):
+                wait_until(lambda: not is_pod_ready(lab, node), "the Pod is not ready")
+                for protocol, requests in ("layer 2", layer2), ("BGP", routed):
+                    requests.wait_for_recovery()
+                    outages[node, protocol] = round(requests.outage(), 1)
+        wait_until(lambda: is_pod_ready(lab, node), "the Pod is ready again", 60)
+        lab.wait_for_routes(services.routed)
+        lab.wait_for_default_owner(services.address)
+        installation.wait_until_available()
+    record_property("note", f"seconds until the last failed connection: {outages}")
+    # Kubernetes never removes the Pod here. Other labs on the machine can add a second or two to the usual 5 s.
+    assert max(outages.values()) < 10
 
 
 @pytest.mark.upstream

@@ -21,7 +21,7 @@ from harness import faults
 from harness.api import ingress_addresses
 from harness.commands import Background, run
 from harness.faults import SECOND_ADDRESS
-from harness.installation import advertised_pool
+from harness.installation import PRODUCTION, advertised_pool
 from harness.lab import node_of
 from harness.oracle import Oracle
 from harness.traffic import Streams, fetch, ip_keyword, wait_until_serving
@@ -208,8 +208,12 @@ def cluster(installation, services, no_alerts, networks):
         yield cluster
 
 
+# A marked Pod causes a warning about its node.
+with_failover_options = [pytest.mark.release, pytest.mark.extensions(**PRODUCTION)]
+
+
 @pytest.mark.ci
-@pytest.mark.parametrize("networks", [2])
+@pytest.mark.parametrize("networks", [2, pytest.param(2, marks=with_failover_options, id="production")])
 def test_a_fixed_sequence_of_events(cluster, installation, services):
     node = services.owner
     second = cluster.owners[SECOND_ADDRESS]
@@ -292,7 +296,12 @@ def resource_usage(lab):
 @pytest.mark.timeout(0)
 @pytest.mark.parametrize(
     "networks",
-    [pytest.param(count, marks=pytest.mark.lab(nodes=nodes), id=f"{nodes}x{count}") for nodes in (3, 2) for count in (2, 1)],
+    [
+        pytest.param(count, marks=[pytest.mark.lab(nodes=nodes), *marks], id=f"{nodes}x{count}{suffix}")
+        for suffix, marks in [("", []), ("-production", with_failover_options)]
+        for nodes in (3, 2)
+        for count in (2, 1)
+    ],
 )
 def test_random_events(lab, cluster, seconds, request):
     generator = random.Random(f"{request.config.option.seed} {len(lab.nodes)} {len(cluster.owners)}")

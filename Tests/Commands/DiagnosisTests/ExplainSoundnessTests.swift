@@ -15,7 +15,8 @@ import Testing
 
   /// The reasons whose names appear in the rules, although no rule fails with them.
   private static let harmlessReasons: Set<FindingReason> = [
-    .addressHeld, .componentRestarted, .componentUpdating, .documentationAddress, .likelyMistake,
+    .addressHeld, .componentRestarted, .componentUpdating, .documentationAddress, .inactiveOption,
+    .likelyMistake,
     .metricsUnavailable, .noPeer, .nodesWithoutSpeaker, .otherClass, .otherProxy, .outsideSubnet,
     .poolNearlyFull, .sessionImpaired, .sessionUnknown, .strictARPMissing,
   ]

@@ -97,6 +97,7 @@ extension FindingReason {
     case .serviceAccountRecreated:
       "The token of a Pod is invalid because its ServiceAccount was recreated."
     case .degraded: "The `MetalLB` resource is `Degraded` or `Stalled`."
+    case .inactiveOption: "An option of the `MetalLB` resource has no effect in this cluster."
     case .nodesWithoutSpeaker: "Some nodes match the speakers' node selector, but run no speaker."
     case .objectRejected: "A configuration resource is invalid."
     case .likelyMistake: "The configuration is valid, but is probably a mistake."

@@ -10,14 +10,21 @@ import Timekeeping
 
 /// Uses a real API server to test that the Pods of a dead node are marked as not ready.
 @Suite(.timeLimit(.minutes(3))) struct NodeFailureReconcilerTests {
-  private func createPod(_ name: String, on node: String, _ harness: ControllerHarness) async throws
-    -> EndpointSlice.Endpoint
-  {
+  private func createPod(
+    _ name: String, on node: String, controller: String? = "ReplicaSet",
+    annotations: [String: String] = [:], _ harness: ControllerHarness
+  ) async throws -> EndpointSlice.Endpoint {
+    var metadata = ObjectMeta(name: name, namespace: harness.cluster.namespace)
+    metadata.annotations = annotations
+    if let controller {
+      var owner = OwnerReference(apiVersion: "apps/v1", kind: controller, name: name, uid: name)
+      owner.controller = true
+      metadata.ownerReferences = [owner]
+    }
     var spec = PodSpec()
     spec.nodeName = node
     spec.containers = [Container(name: "web", image: "example.org/web:1")]
-    let pod = try await harness.client.create(
-      Pod(metadata: ObjectMeta(name: name, namespace: harness.cluster.namespace), spec: spec))
+    let pod = try await harness.client.create(Pod(metadata: metadata, spec: spec))
     try await markReady(name, harness)
     var endpoint = EndpointSlice.Endpoint(
       addresses: ["10.0.0.1"], conditions: .init(ready: true), nodeName: node)
@@ -116,8 +123,17 @@ import Timekeeping
         try await createPod("web-1", on: "w1", harness),
         try await createPod("web-2", on: "w2", harness),
       ]
+      let exempt = [
+        try await createPod("bare", on: "w1", controller: nil, harness),
+        try await createPod("database", on: "w1", controller: "StatefulSet", harness),
+        try await createPod(
+          "opted-out", on: "w1", annotations: ["metallb.io/keep-ready": "true"], harness),
+      ]
       var spares: [EndpointSlice.Endpoint] = []
-      for index in 0..<3 { spares.append(try await createPod("spare-\(index)", on: "w1", harness)) }
+      for index in 0..<3 {
+        spares.append(
+          try await createPod("spare-\(index)", on: "w1", controller: "DaemonSet", harness))
+      }
       // A full slice places a healthy Pod and invented Pods on the dead node.
       var misplaced = try await createPod("healthy", on: "w2", harness)
       misplaced.nodeName = "w1"
@@ -128,7 +144,7 @@ import Timekeeping
         forged.append(misplaced)
       }
       for (service, endpoints) in [
-        ("web", endpoints), ("single", [endpoints[1]]), ("forged", forged),
+        ("web", endpoints + exempt), ("single", [endpoints[1]]), ("forged", forged),
       ] {
         _ = try await harness.client.create(
           EndpointSlice(
@@ -166,6 +182,10 @@ import Timekeeping
         #expect(events?.map(\.message) == [NodeFailureEvent.message(node: "w1", pods: ["web-1"])])
         #expect(harness.metrics.render().contains("metallb_node_failure_pods_total 1"))
         #expect(try await harness.client.get(Pod.self, "healthy", namespace: namespace).isReady)
+
+        for name in ["bare", "database", "opted-out"] {
+          #expect(try await harness.client.get(Pod.self, name, namespace: namespace).isReady)
+        }
 
         /// Replaces the endpoints on `w1`. Each call adds a spare Pod, which is marked while the node counts as dead.
         func publish(ready: [EndpointSlice.Endpoint], notReady: EndpointSlice.Endpoint) async throws

@@ -1,4 +1,5 @@
 import Announcement
+import ClusterConfiguration
 import ClusterModel
 import KubernetesAPI
 import MetalLBAPI
@@ -205,6 +206,28 @@ extension ClusterRules {
             "add tolerations if these nodes should announce addresses, or exclude them with the speaker's node selector",
             command: editSpeakersCommand(daemonSet: component.objectName))
         ], affects: uncovered.map { .node($0) })
+    ]
+  }
+
+  /// Reports that `MarkNotReady` is set, but the speakers cannot form a majority. The operator reports other causes.
+  func inactiveOptionProblems() -> [Finding] {
+    guard let metalLB = cluster.metalLB, let speakers = cluster.components?[.speaker],
+      metalLB.spec?.extensions?.failover?.failedNodePods == .markNotReady
+    else { return [] }
+    let cause: String
+    if let node = cluster.speakerIdentities.upstreamNodes.first {
+      cause = "node \(node) runs an upstream speaker"
+    } else if (1..<3).contains(speakers.desiredCount) {
+      cause = "fewer than three nodes run a speaker"
+    } else {
+      return []
+    }
+    return [
+      Finding(
+        .warning, .inactiveOption,
+        .object(kind: MetalLB.resource.kind, name: metalLB.metadata.name),
+        "spec.extensions.failover.failedNodePods is inactive, because \(cause); Services use the Pods of a failed node until Kubernetes detects the failure"
+      )
     ]
   }
 

@@ -42,8 +42,8 @@ final class NodeFailureReconciler: SingletonReconciler {
     var vote: DeadNodeVote?
     var kubeletLiveness = KubeletLivenessTracker()
     var decision = DeadNodeVote.Decision()
-    /// The actual Pods of each dead node, and whether they are ready. Some Pods remain endpoints while they are not
-    /// ready, and must not be patched again.
+    /// The Pods of each dead node that may be marked, and whether they are ready. Some Pods remain endpoints while
+    /// they are not ready, and must not be patched again.
     var podsByNode: [String: [PodInstance: Bool]] = [:]
 
     /// Returns whether a Pod was last known to be ready, or `nil` if no dead node has such a Pod.
@@ -175,7 +175,7 @@ final class NodeFailureReconciler: SingletonReconciler {
   private func loadPods(on node: String) async throws {
     guard state.withLock({ $0.podsByNode[node] == nil }) else { return }
     let options = ListOptions(fieldSelector: "spec.nodeName=\(node)", limit: 0)
-    let pods = try await client.list(Pod.self, options: options).items
+    let pods = try await client.list(Pod.self, options: options).items.filter(\.mayBeMarked)
     let readiness = Dictionary(pods.map { (PodInstance($0), $0.isReady) }) { first, _ in first }
     state.withLock { $0.podsByNode[node] = readiness }
   }
@@ -268,6 +268,19 @@ final class NodeFailureReconciler: SingletonReconciler {
           annotations: [EventAnnotation.node: node])
       }
     }
+  }
+}
+
+extension Pod {
+  /// Whether the Pod is one of several interchangeable replicas, and has not opted out. The readiness of other Pods
+  /// often decides which one is a database's primary.
+  fileprivate var mayBeMarked: Bool {
+    let isReplica = metadata.ownerReferences.contains {
+      $0.controller == true && $0.apiVersion == "apps/v1"
+        && ["ReplicaSet", "DaemonSet"].contains($0.kind)
+    }
+    let hasOptedOut = metadata.annotations["metallb.io/keep-ready", default: "false"] != "false"
+    return isReplica && !hasOptedOut
   }
 }
 
