@@ -93,10 +93,11 @@ package struct ClusterSnapshot: Sendable {
     self.pods = pods
     self.layer2Statuses = layer2Statuses
     self.bgpStatuses = bgpStatuses
-    self.configurationStates = configurationStates
+    self.configurationStates = configurationStates.filter { !$0.isReleased }
+    // A released object still identifies the speaker that is shutting down.
     speakerIdentities = SpeakerIdentities(
       pods: pods ?? [], states: configurationStates.isUnreadable ? nil : configurationStates.items)
-    let reported = configurationStates.items.flatMap(\.bgpSessions).map {
+    let reported = self.configurationStates.items.flatMap(\.bgpSessions).map {
       BGPSessionState(metadata: ObjectMeta(), status: $0)
     }
     self.bgpSessionStates =

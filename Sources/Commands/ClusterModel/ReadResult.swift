@@ -35,6 +35,14 @@ package enum ReadResult<Value: Sendable>: Sendable {
 extension ReadResult where Value: RangeReplaceableCollection {
   /// The objects that could be read. Check ``failure`` before drawing a conclusion from a missing object.
   package var items: Value { partialValue ?? Value() }
+
+  func filter(_ isIncluded: (Value.Element) -> Bool) -> ReadResult {
+    switch self {
+    case .found(let value): .found(value.filter(isIncluded))
+    case .partial(let value, let reason): .partial(value.filter(isIncluded), reason: reason)
+    case .notServed, .forbidden, .failed: self
+    }
+  }
 }
 
 /// The reason why objects could not be read, as shown in messages.

@@ -12,6 +12,9 @@ package import Timekeeping
 ///
 /// A reconciler watches ``assessmentUpdates`` and the object's informer, and calls ``reconcile()``. The object is
 /// therefore updated whenever the state changes, and restored if another client modifies or deletes it.
+///
+/// The object belongs to the component's Pod. A speaker's object in turn owns the node's Service statuses, so two
+/// writes pass all of them to the next Pod: the old speaker calls ``release(to:)``, and the new one adopts the object.
 package final class ConfigurationStateWriter: Sendable {
   /// The component that the `ConfigurationState` describes.
   package struct Component: Sendable {
@@ -53,6 +56,7 @@ package final class ConfigurationStateWriter: Sendable {
   private let assessment = Mutex<ConfigurationAssessment?>(nil)
   /// The time until which `status.problems` is omitted, because the installed CRD is upstream's and rejects it.
   private let schemaRetryTime = Mutex<ContinuousClock.Instant?>(nil)
+  private let isReleased = Atomic(false)
   /// Upstream's RBAC rules may forbid writing these objects.
   private let permission: PermissionBackoff
 
@@ -89,6 +93,7 @@ package final class ConfigurationStateWriter: Sendable {
     do {
       return try await permission.run {
         try await write(assessment.withLock { $0 })
+        try await adopt()
         return .done
       }
     } catch let error as KubernetesError where error.isNotFound {
@@ -98,6 +103,30 @@ package final class ConfigurationStateWriter: Sendable {
     }
   }
 
+  /// Lets the object outlive this process's Pod, by making the Pod's controller its owner.
+  package func release(to controller: OwnerReference) async throws {
+    guard states.lookup(name).ifPresent != nil else { return }
+    isReleased.store(true, ordering: .relaxed)
+    _ = try await applyMetadata(owner: controller)
+  }
+
+  /// Makes this process's Pod the owner of an object that no Pod owns.
+  private func adopt() async throws {
+    guard !isReleased.load(ordering: .relaxed), let existing = states.lookup(name).ifPresent,
+      !existing.metadata.ownerReferences.contains(where: { $0.kind == Pod.resource.kind }),
+      let owner = try await owner()
+    else { return }
+    _ = try await applyMetadata(owner: owner)
+  }
+
+  private func applyMetadata(owner: OwnerReference?) async throws -> ConfigurationState {
+    let metadata = ObjectMeta(
+      name: name.name, namespace: name.namespace, labels: component.labels,
+      ownerReferences: owner.map { [$0] } ?? [])
+    return try await client.apply(
+      ConfigurationState(metadata: metadata), fieldManager: component.reconcilerName, force: true)
+  }
+
   private func write(_ assessment: ConfigurationAssessment?) async throws {
     let presence = states.lookup(name)
     // Keep the status that the previous process wrote until there is a new assessment.
@@ -105,13 +134,7 @@ package final class ConfigurationStateWriter: Sendable {
     var existing = presence.ifPresent
     // The response for an undecodable object would be undecodable too. Replacing its status may repair it.
     let isUndecodable = if case .unknown(.undecodable) = presence { true } else { false }
-    if existing == nil, !isUndecodable {
-      var object = ConfigurationState(
-        metadata: ObjectMeta(
-          name: name.name, namespace: name.namespace, labels: component.labels))
-      if let owner = try await owner() { object.metadata.ownerReferences = [owner] }
-      existing = try await client.apply(object, fieldManager: component.reconcilerName, force: true)
-    }
+    if existing == nil, !isUndecodable { existing = try await applyMetadata(owner: owner()) }
     var status = ConfigurationState.Status(
       assessment, by: component, metricsFailure: metricsEndpoint.failure,
       previous: existing?.status, now: time.wallClock)

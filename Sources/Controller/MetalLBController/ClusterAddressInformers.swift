@@ -31,7 +31,6 @@ struct ClusterAddressInformers: Sendable {
       state.metadata.annotations = state.metadata.annotations.filter {
         $0.key == ConfigurationState.bgpSessionsAnnotation
       }
-      state.metadata.ownerReferences = []
       state.status?.conditions = nil
       state.status?.errorSummary = nil
       state.status?.problems = nil

@@ -42,10 +42,13 @@ extension MetalLBControllerService {
     let floatingIPs = FloatingIPReconciler(
       options, informers: informers, configuration: configuration, client: client,
       hookClient: makeFloatingIPClient(), recorder: recorder, metrics: metrics, manager: manager)
+    let releasedStates = ReleasedStateReconciler(
+      speakerStates: informers.cluster.speakerStates, client: client, manager: manager)
 
     manager.add(secret, name: "secret")
     manager.add(configuration, name: "configuration", watchdog: watchdog)
     manager.add(state, name: "configurationState")
+    manager.add(releasedStates, name: "releasedStates")
     manager.add(retention, name: "retention")
     manager.add(resourceStatus, name: "resourceStatus")
     manager.add(floatingIPs, name: "floatingIPs")

@@ -64,6 +64,7 @@ final class ResourceStatusReconciler: SingletonReconciler {
       configuration.assessments.watch.compactMap { _ in () }, services.allocationChanges.watch,
       .changes(of: cluster.speakerStates, waitsForSync: false) {
         $0.old?.metadata.annotations != $0.new?.metadata.annotations
+          || $0.old?.isReleased != $0.new?.isReleased
       },
       .changes(of: cluster.nodes, waitsForSync: false) {
         $0.old?.isReportedUnready != $0.new?.isReportedUnready

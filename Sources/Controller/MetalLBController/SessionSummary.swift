@@ -17,7 +17,7 @@ struct SessionSummary {
   /// Reads the reports of the speakers whose Node exists.
   init(speakerStates: [ConfigurationState], nodes: [Node]) {
     let nodesByName = Dictionary(nodes.map { ($0.metadata.name, $0) }) { first, _ in first }
-    for state in speakerStates {
+    for state in speakerStates where !state.isReleased {
       guard let node = state.speakerNode.flatMap({ nodesByName[$0] }) else { continue }
       reports.append((node, state.bgpSessions))
     }

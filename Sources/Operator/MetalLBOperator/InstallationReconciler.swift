@@ -111,6 +111,7 @@ final class InstallationReconciler: SingletonReconciler {
         change.old?.frrRejection != change.new?.frrRejection
           || change.old?.contestedServices ?? [] != change.new?.contestedServices ?? []
           || change.old?.hostRulesFailure != change.new?.hostRulesFailure
+          || change.old?.isReleased != change.new?.isReleased
       }.optional,
       platformScanner.watch.optional,
       clusterInfo.changes.watch,
@@ -162,7 +163,8 @@ final class InstallationReconciler: SingletonReconciler {
     snapshot.isPlatformKnown = platformScanner.hasScanned
     snapshot.hasScannedDaemonSets = platformScanner.hasScannedDaemonSets
     snapshot.platformInfo = platformScanner.platformInfo
-    snapshot.speakerReports = SpeakerReports(states: configurationStates.store.list().partial)
+    snapshot.speakerReports = SpeakerReports(
+      states: configurationStates.store.list().partial.filter { !$0.isReleased })
     snapshot.configMapWriteFailure = configMapWriteFailure.withLock { $0 }
     snapshot.setClusterTLS(openShift?.tls ?? .absent)
     snapshot.networkOperator = openShift?.networkOperator

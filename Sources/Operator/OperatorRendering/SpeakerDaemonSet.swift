@@ -35,7 +35,10 @@ enum SpeakerDaemonSet {
         scc: input.speakerSCC, on: input.platform))
     spec.updateStrategy = input.updateStrategy(ofDaemonSet: ComponentName.speaker)
     let name = ComponentName.speaker
-    let metadata = input.metadata(name, component: name, annotations: priority.annotations)
+    var metadata = input.metadata(name, component: name, annotations: priority.annotations)
+    if input.environment.images.areUpstreamImages {
+      metadata.annotations[DaemonSet.upstreamImageAnnotation] = "true"
+    }
     return DaemonSet(metadata: metadata, spec: spec)
   }
 

@@ -13,7 +13,7 @@ package struct AdvertisedPeerTracker: Sendable {
   /// When each disconnected peer's session went down.
   private var downSince: [String: ContinuousClock.Instant] = [:]
   /// When the sessions were started. For ``sessionDownGracePeriod`` after this time, a Service is reported only once
-  /// a peer has received its routes.
+  /// a peer has received its routes, and so has every peer that the previous speaker reported.
   private var start: ContinuousClock.Instant
 
   package init(start: ContinuousClock.Instant) {
@@ -33,11 +33,12 @@ package struct AdvertisedPeerTracker: Sendable {
 
   /// Updates which peers have the routes of the announced Services, and returns the Services whose status changes.
   ///
-  /// - Parameter services: Limits the update to these Services, whether or not they are announced. Nil updates all
-  ///   Services.
+  /// - Parameters:
+  ///   - services: Limits the update to these Services, whether or not they are announced. Nil updates all Services.
+  ///   - reportedPeers: Returns the peers in a Service's stored status that are still configured.
   package mutating func update(
     _ currentPeers: [NamespacedName: Set<String>], of services: Set<NamespacedName>? = nil,
-    now: ContinuousClock.Instant
+    now: ContinuousClock.Instant, reportedPeers: (NamespacedName) -> Set<String> = { _ in [] }
   ) -> [NamespacedName] {
     let recentlyDown = Set(downSince.filter { now - $0.value < Self.sessionDownGracePeriod }.keys)
     var changed: [NamespacedName] = []
@@ -45,8 +46,8 @@ package struct AdvertisedPeerTracker: Sendable {
       let before = peersByService[service]
       let after = currentPeers[service].flatMap { names -> Set<String>? in
         let all = names.union((before ?? []).intersection(recentlyDown))
-        return !all.isEmpty || before != nil || now - start >= Self.sessionDownGracePeriod
-          ? all : nil
+        guard before == nil, now - start < Self.sessionDownGracePeriod else { return all }
+        return !all.isEmpty && all.isSuperset(of: reportedPeers(service)) ? all : nil
       }
       guard before != after else { continue }
       peersByService[service] = after

@@ -33,6 +33,10 @@ package struct Layer2Move: Sendable, Hashable {
 }
 
 extension Layer2Ownership.Change {
+  /// Whether this is the first decision about the Service for which the speaker was ready.
+  package var isAtStartup: Bool {
+    previousOutcome == nil || previousOutcome == .withheld(.starting)
+  }
 
   /// The last known owner.
   package var lastOwner: String? {
@@ -84,9 +88,7 @@ package struct Layer2MoveHistory: Sendable {
     }
     guard change.previousOutcome?.announcement == nil, !change.addresses.isEmpty else { return nil }
     guard let previous = change.lastOwner else {
-      if change.previousOutcome == nil || change.previousOutcome == .withheld(.starting) {
-        initialAnnouncementTimes[service] = now.time
-      }
+      if change.isAtStartup { initialAnnouncementTimes[service] = now.time }
       return nil
     }
     let cause: MoveCause

@@ -22,7 +22,7 @@ package import Timekeeping
 /// finished. After that, announcements stay unchanged while the API server is unreachable.
 ///
 /// On shutdown, the speaker first leaves the gossip cluster, so that other speakers take over or answer on its behalf
-/// while it restarts. It then stops answering, removes its status objects and exits.
+/// while it restarts. It then stops answering, removes its status objects unless it is being replaced, and exits.
 package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   /// The conditions for readiness.
   package enum ReadinessCheck: String, Sendable, Hashable, CaseIterable {
@@ -133,8 +133,10 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       ? ReturnPathReconciler(manager: manager, options: options, nftables: nftables, core: core)
       : nil
     let statuses = StatusReconciler(
-      queue: manager.makeQueue(), client: client, pod: pod, core: core, time: time,
-      logger: logger)
+      queue: manager.makeQueue(), client: client, pod: pod,
+      ownState: OwnConfigurationState(
+        options.configurationStateName, informer: informers.configurationStates), core: core,
+      time: time, logger: logger)
 
     let layer2 = makeLayer2Reconciler(
       manager: manager, informers: informers, gossip: gossip, core: core,
@@ -179,7 +181,8 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       SpeakerLifecycle(
         core: core, coreReconciler: coreReconciler, configuration: configuration, layer2: layer2,
         bgp: bgp, informers: informers,
-        gossip: gossip, handover: handover, workload: workload, onReady: onReady)
+        gossip: gossip, handover: handover, workload: workload, stateWriter: stateWriter,
+        onReady: onReady)
     ])
     return manager
   }

@@ -107,6 +107,8 @@ actor NodeStateReconciler: Reconciler {
 
   /// Writes the state of the BGP sessions, which `metallb status` reads instead of querying every speaker.
   private func writeBGPSessions() async throws {
+    // The object is about to be released or deleted, and then no longer counts.
+    guard core.read({ $0.shutdownReason }) != .restart else { return }
     let sessions = bgp?.sessionStatuses ?? []
     let text = sessions.isEmpty ? nil : try JSONValue(encoding: sessions).jsonText
     let key = ConfigurationState.bgpSessionsAnnotation

@@ -44,6 +44,11 @@ struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
     informer.store.list(index: Self.subjectIndex, key: "\(subject)").partial
   }
 
+  /// Returns this node's status for a subject, which an earlier speaker may have written.
+  func ownStatus(of subject: Object.Subject) -> Object.Status? {
+    objects(for: subject).first { $0.belongs(to: node) }?.status
+  }
+
   /// Returns the other nodes that have an object for a subject, newest object first.
   func otherNodes(for subject: Object.Subject) -> [String] {
     objects(for: subject)

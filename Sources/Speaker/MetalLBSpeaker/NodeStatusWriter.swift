@@ -16,8 +16,7 @@ protocol NodeStatusSource<Object>: Sendable {
   func desiredStatus(of subject: Object.Subject) -> NodeStatusWriter<Object>.DesiredStatus
   /// Returns whether another object may be created. Called before each creation.
   func mayCreate() async throws -> Bool
-  /// Whether the object for a subject outlives this process's Pod. If not, it is deleted with the Pod.
-  func outlivesPod(_ subject: Object.Subject) -> Bool
+  func lifetime(of subject: Object.Subject) -> StatusLifetime
   /// Decides what to do with another node's object when this node has an object for the same subject.
   func cleanupAction(
     for object: Object, subject: Object.Subject
@@ -30,7 +29,6 @@ protocol NodeStatusSource<Object>: Sendable {
 
 extension NodeStatusSource {
   func mayCreate() async throws -> Bool { true }
-  func outlivesPod(_ subject: Object.Subject) -> Bool { false }
   func cleanupAction(
     for object: Object, subject: Object.Subject
   ) -> NodeStatusWriter<Object>.CleanupAction { .keep }
@@ -228,7 +226,10 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private func perform(_ work: WorkItem) async throws -> ReconcileResult {
     switch work {
     case .start:
-      try await cancelWhenGracefulShutdown { try await self.cache.informer.waitForSync() }
+      try await cancelWhenGracefulShutdown { [cache, reconciler] in
+        try await reconciler.ownState?.wait(time: reconciler.time)
+        try await cache.informer.waitForSync()
+      }
       state.withLock { $0.isStarted = true }
       wakeWorkers(for: .immediate)
     case .due(let subject): schedule(subject)
@@ -318,18 +319,19 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private func write(
     _ status: Object.Status, for subject: Object.Subject, source: any NodeStatusSource<Object>
   ) async throws -> ReconcileResult {
-    let owner = try await ownerReference(outlivesPod: source.outlivesPod(subject))
+    let owners = try await reconciler.owners(for: source.lifetime(of: subject))
     let (own, others) = objects(for: subject)
     // Do not reuse an object owned by an earlier Pod, because Kubernetes garbage-collects it with that Pod.
     let usable = own.filter { object in
-      owner == nil || object.metadata.ownerReferences.contains { $0.uid == owner?.uid }
+      owners.isEmpty
+        || object.metadata.ownerReferences.contains { owners.map(\.uid).contains($0.uid) }
     }
     var object: Object
     if let kept = usable.min(by: { $0.metadata.name < $1.metadata.name }) {
       object = kept
     } else {
       guard try await source.mayCreate() else { return .done }
-      object = try await create(subject, owner: owner)
+      object = try await create(subject, owner: owners.first)
     }
     if object.status != status {
       object.status = status
@@ -351,14 +353,6 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     return result
   }
 
-  /// Returns the owner reference for an object. The object is garbage-collected with its owner.
-  private func ownerReference(outlivesPod: Bool) async throws -> OwnerReference? {
-    guard outlivesPod, var controller = try await reconciler.pod.controller()
-    else { return try await reconciler.pod.reference() }
-    (controller.controller, controller.blockOwnerDeletion) = (nil, nil)
-    return controller
-  }
-
   /// Returns the latest known objects for a subject, split into this node's objects and those of other nodes.
   private func objects(for subject: Object.Subject) -> (own: [Object], others: [Object]) {
     state.withLock { state in
@@ -371,7 +365,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
           written.subject == subject
             && !cached.contains { $0.namespacedName == written.namespacedName }
         }
-      return (own, stored.filter { !$0.belongs(to: cache.node) })
+      let others = stored.filter { !$0.belongs(to: cache.node) }
+      return (own, others.compactMap { pending.latestObject(for: $0.namespacedName, cached: $0) })
     }
   }
 

@@ -1,4 +1,5 @@
 import Announcement
+import ConfigurationWatch
 import ControllerRuntime
 import ServiceLifecycle
 import Timekeeping
@@ -14,6 +15,7 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
   let gossip: SpeakerGossip
   let handover: HandoverReconciler?
   let workload: WorkloadReader
+  let stateWriter: ConfigurationStateWriter
   let onReady: @Sendable (MetalLBSpeakerService.ReadinessCheck) -> Void
 
   /// Runs until graceful shutdown or cancellation.
@@ -64,6 +66,15 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
     await configuration.enableConfigurationCheck()
   }
 
+  /// Does nothing if the DaemonSet cannot be read. With upstream's RBAC rules, the controller might not delete the
+  /// objects if no replacement starts. After a failure, they are deleted with the Pod.
+  private func releaseStatuses(within timeout: Duration) async {
+    _ = try? await workload.time.withTimeout(timeout) {
+      guard let daemonSet = await workload.daemonSetReference(within: timeout) else { return }
+      try await stateWriter.release(to: daemonSet)
+    }
+  }
+
   private func shutDown() async {
     core.submit(.terminate(isPodDeleted: workload.isPodDeletedInCache))
     await withDiscardingTaskGroup { group in
@@ -78,6 +89,7 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
           }
         case .closeSessions(let mode, let timeout):
           group.addTask { await bgp?.closeSessions(mode, within: timeout) }
+        case .releaseStatuses(let timeout): group.addTask { await releaseStatuses(within: timeout) }
         case .updateStatuses(let services, let timeout):
           group.addTask { await layer2.updateStatuses(of: services, within: timeout) }
         case .exit: return

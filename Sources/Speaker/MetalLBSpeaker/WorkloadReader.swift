@@ -2,6 +2,7 @@ import Announcement
 import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
+import MetalLBAPI
 import Timekeeping
 
 /// Reads this speaker's Pod, DaemonSet and Node when the process shuts down.
@@ -54,6 +55,15 @@ struct WorkloadReader: Sendable {
       workload.isPodOutdated = own.isBeingReplaced(by: daemonSet, among: pods)
     }
     return workload
+  }
+
+  /// Returns a reference to this speaker's DaemonSet, or nil if it is being deleted, cannot be read, or will start
+  /// an upstream speaker.
+  func daemonSetReference(within timeout: Duration) async -> OwnerReference? {
+    guard let daemonSet = await fetchOwner(within: timeout).object,
+      daemonSet.metadata.annotations[DaemonSet.upstreamImageAnnotation] == nil
+    else { return nil }
+    return daemonSet.ownerReference(controller: false, blockOwnerDeletion: false)
   }
 
   /// Whether the next speaker on this node will have the given environment variable. Returns true if that cannot be

@@ -21,6 +21,7 @@ EXEMPTIONS = {
     "These need a failure or an upgrade: a repeated event, a dead node, a stuck Pod, a blocked revocation, or a Secret from an earlier version.": [
         "manager-account,controller,speaker patch events",
         "controller list pods",
+        "controller delete configurationstates",
         "controller patch pods/status,secrets,services/status",
         "manager-account delete pods",
     ],
@@ -30,7 +31,8 @@ EXEMPTIONS = {
     ],
     "The operator can run upstream's images, which may write their statuses with other verbs.": [
         "controller get,update configurationstates/status",
-        "controller,speaker delete,update configurationstates",
+        "controller,speaker update configurationstates",
+        "speaker delete configurationstates",
         "speaker deletecollection configurationstates",
         "speaker update configurationstates/status",
         "speaker deletecollection,patch,update servicebgpstatuses,servicel2statuses",

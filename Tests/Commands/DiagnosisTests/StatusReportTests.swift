@@ -467,6 +467,37 @@ import Testing
     #expect(report.problems.first?.message.mentions("worker-3", "4m", "CrashLoopBackOff") == true)
   }
 
+  @Test(
+    arguments: [(3, false, nil), (2, false, "fewer than three"), (3, true, "upstream")]
+      as [(Int, Bool, String?)])
+  func `MarkNotReady is reported if it is inactive`(count: Int, hasUpstream: Bool, cause: String?) {
+    var shop = ShopCluster()
+    shop.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())
+    shop.metalLB?.spec?.extensions = .init(failover: .init(failedNodePods: .markNotReady))
+    shop.speakers.removeLast(3 - count)
+    shop.upstreamNodes = hasUpstream ? ["worker-1"] : []
+    let messages = report(shop, []).problems.filter { $0.reason == .inactiveOption }.map(\.message)
+    #expect(messages.map { $0.contains(cause ?? "") } == (cause == nil ? [] : [true]))
+  }
+
+  @Test func `A released ConfigurationState reports no session and takes no query`() {
+    var shop = ShopCluster()
+    var state = ConfigurationState(
+      metadata: ObjectMeta(name: "speaker-worker-1", labels: [StatusLabel.nodeName: "worker-1"]),
+      status: ConfigurationState.Status(conditions: [ShopCluster.acceptsQueries]))
+    state.metadata.annotations[ConfigurationState.bgpSessionsAnnotation] =
+      #"[{"node": "worker-1"}]"#
+    for kind in ["Pod", "DaemonSet"] {
+      state.metadata.ownerReferences = [
+        OwnerReference(apiVersion: "v1", kind: kind, name: "speaker", uid: "1")
+      ]
+      shop.configurationStates = [state]
+      let count = kind == "Pod" ? 1 : 0
+      #expect(shop.snapshot.bgpSessionStates.items.count == count)
+      #expect(shop.snapshot.queryableSpeakers.count == count)
+    }
+  }
+
   @Test func `An interface that no node has is one problem for all nodes and Services`() {
     var shop = ShopCluster()
     shop.layer2Owners = []

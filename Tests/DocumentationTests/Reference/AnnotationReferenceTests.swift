@@ -30,6 +30,10 @@ import Testing
       "metallb.io/force-takeover", "on the MetalLB resource",
       "Set this to `\"true\"` to let the operator replace the workloads of another installation even if some of their settings are lost. See [Keep custom settings](../installation/migration.md#keep-custom-settings)."
     ),
+    (
+      "metallb.io/keep-ready", "on Pods",
+      "Set this to `\"true\"` to exempt a Pod from [`failedNodePods: MarkNotReady`](../operations/failover.md#stop-using-the-pods-of-a-failed-node)."
+    ),
   ]
 
   private static let internalAnnotations: [DocumentedKey] = [
@@ -52,6 +56,10 @@ import Testing
     (
       "metallb.io/applied-image", "on DaemonSets and on the `speaker-image` Pods",
       "The image that the operator specified, before admission policies changed it."
+    ),
+    (
+      "metallb.io/upstream-image", "on the speaker DaemonSet",
+      "Marks a DaemonSet that runs upstream's image. A speaker does not pass its status objects to such a replacement."
     ),
     (
       "metallb.io/excluded-interfaces", "on speaker Pods",

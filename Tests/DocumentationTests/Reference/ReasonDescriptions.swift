@@ -69,7 +69,7 @@ enum ReasonDescriptions {
     case .nodeAssigned:
       (
         .service, "Normal",
-        "A node started to announce the Service. The message names the node and the protocol. In BGP mode, the event is recorded after the node has sent a route to at least one peer."
+        "A node started to announce the Service. The message names the node and the protocol. In BGP mode, the event is recorded after the node has sent a route to at least one peer. A restarted speaker does not repeat the event."
       )
     case .serviceWithdrawn:
       (

@@ -38,6 +38,16 @@ import Testing
     #expect(!tracker.hasPendingTimeout(now: start + .seconds(31)))
   }
 
+  @Test func `A new speaker waits for the peers that its predecessor reported`() {
+    for (time, peers) in [(2, Set(["a", "b"])), (30, ["a"])] {
+      var tracker = AdvertisedPeerTracker(start: start)
+      #expect(tracker.update([web: ["a"]], now: start + .seconds(1)) { _ in ["a", "b"] } == [])
+      #expect(
+        tracker.update([web: peers], now: start + .seconds(time)) { _ in ["a", "b"] } == [web])
+      #expect(tracker[web] == peers)
+    }
+  }
+
   @Test func `Updating one Service does not affect other Services`() {
     var tracker = AdvertisedPeerTracker(start: start)
     let other = NamespacedName(namespace: "ns", name: "other")

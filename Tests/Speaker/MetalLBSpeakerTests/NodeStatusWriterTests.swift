@@ -35,6 +35,8 @@ import Timekeeping
       return .present(failingWrite.status)
     }
 
+    func lifetime(of subject: Object.Subject) -> StatusLifetime { .pod }
+
     func mayCreate() async throws -> Bool { throw Failure() }
   }
 
@@ -43,6 +45,12 @@ import Timekeeping
     typealias Object = ServiceL2Status
 
     var willWrite: @Sendable () -> Void = {}
+
+    func lifetime(of service: NamespacedName) -> StatusLifetime { .pod }
+
+    func cleanupAction(for object: Object, subject: NamespacedName) -> Writer.CleanupAction {
+      .delete
+    }
 
     func desiredStatus(of service: NamespacedName) -> Writer.DesiredStatus {
       willWrite()
@@ -64,7 +72,7 @@ import Timekeeping
     return StatusReconciler(
       queue: manager.makeQueue(), client: client,
       pod: CurrentPod("", namespace: options.namespace, client: client),
-      core: .idle(manager: manager, options: options),
+      ownState: nil, core: .idle(manager: manager, options: options),
       time: time,
       logger: logger)
   }
@@ -156,6 +164,32 @@ import Timekeeping
       writer.schedule(fixture.service)
       try await drain(reconciler)
       #expect(source.subjects.withLock { $0 } == subjects + [fixture.service])
+    }
+  }
+
+  @Test func `Another node's object is deleted only once, although the cache lags`() async throws {
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let options = fixture.options(node: fixture.nodes[0])
+      let metadata = ObjectMeta(
+        name: "old", namespace: options.namespace,
+        labels: ServiceL2Status.labels(for: fixture.service, node: "dead"))
+      _ = try await fixture.client.create(ServiceL2Status(metadata: metadata, status: nil))
+      let cache = NodeStatusCache<ServiceL2Status>(
+        of: .allNodes, options: options, client: fixture.client, time: .system,
+        logger: Logger(label: "speaker"))
+      // A stopped informer keeps its objects.
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        group.addTask { try await cache.informer.run() }
+        try await cache.informer.waitForSync()
+        group.cancelAll()
+      }
+      let requestCount = Atomic(0)
+      let client = fixture.client.guardingWrites { requestCount.add(1, ordering: .relaxed) }
+      let writer = try makeReconciler(options, client: client).makeWriter(for: cache)
+      for _ in 0..<2 { _ = try await writer.reconcile(fixture.service, source: StandbySource()) }
+      // The writer creates its own object, writes the status, and deletes the old object.
+      let count = requestCount.load(ordering: .relaxed)
+      #expect(count == 3)
     }
   }
 

@@ -35,8 +35,13 @@ import Timekeeping
               node: node, serviceName: "web", serviceNamespace: fixture.namespace))
         let pod = try await fixture.client.get(
           Pod.self, "speaker-\(node)", namespace: fixture.namespace)
+        let state = try await fixture.client.get(
+          ConfigurationState.self, "speaker-\(node)", namespace: fixture.namespace)
         #expect(
           status.metadata.ownerReferences
+            == [state.ownerReference(controller: false, blockOwnerDeletion: false)])
+        #expect(
+          state.metadata.ownerReferences
             == [pod.ownerReference(controller: false, blockOwnerDeletion: false)])
 
         let event = try await fixture.waitForEvent("nodeAssigned")

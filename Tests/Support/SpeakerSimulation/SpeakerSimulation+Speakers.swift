@@ -202,7 +202,7 @@ extension SpeakerSimulation {
       updateMembership(index) { membership, now, generator in
         membership.leave(now: now, using: &generator)
       }
-    case .closeSessions(.restart, _): break
+    case .closeSessions(.restart, _), .releaseStatuses: break
     case .closeSessions(.withdraw, _): router.closeSession(to: index, expiry: now)
     case .closeSessions(.drain, let timeout):
       router.drain(index)

@@ -18,7 +18,7 @@ extension ClusterSnapshot {
   private static let joinGracePeriod = Duration.seconds(10)
 
   /// The ready nodes whose speaker is restarting or has just started. Such a node normally still receives traffic,
-  /// although its status objects may have been deleted with the previous Pod.
+  /// although its status objects are missing or do not count.
   package var restartingSpeakerNodes: Set<String> {
     let restarting = (speakers ?? []).filter { pod in
       let limit = pod.isReady ? Self.joinGracePeriod : OwnershipTiming.restartTimeout

@@ -94,7 +94,10 @@ extension ClusterSnapshot {
     }
     let name = pod.spec?.container(of: .speaker)?.name
     let container = pod.status?.containerStatuses?.first { $0.name == name }
-    guard let state = container?.state, state["running"] == nil else { return .up }
+    guard container?.state?["running"] == nil else { return .up }
+    // The status objects on the node of a pending Pod are those of its predecessor.
+    if pod.status?.phase == "Pending" { return .speakerStopped(keepsRoutes: false) }
+    guard container?.state != nil else { return .up }
     return .speakerStopped(keepsRoutes: pod.spec?.bgpType?.hasPrefix("frr") == true)
   }
 }

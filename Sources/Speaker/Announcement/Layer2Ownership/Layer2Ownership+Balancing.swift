@@ -93,6 +93,8 @@ extension Layer2Ownership {
     case .withheld(.ownedByOtherNode), .yielded:
       // Keep the previous owner's object until the next owner has written its own.
       return terms?.isEmpty == false || duplicateDetector.isBlocked(service) ? .unchanged : .absent
+    // The node may have kept the Service through a restart. If another node has it, that node deletes the object.
+    case .withheld(.starting) where terms == nil: return .unchanged
     case .withheld, .interfacesMissing:
       if duplicateDetector.isBlocked(service) { return .unchanged }
       guard let terms, !terms.isEmpty else { return .absent }

@@ -76,7 +76,7 @@ extension Layer2Ownership {
     /// Whether the Service's status object may have to change.
     var affectsStatus: Bool {
       previousOutcome?.announcement != outcome.announcement || previousAddresses != addresses
-        || togglesOwnerRecording
+        || togglesOwnerRecording || previousOutcome == .withheld(.starting) && hasChanged
     }
 
     /// Whether the outcome or the addresses differ from the previous ones.

@@ -9,6 +9,8 @@ import Membership
 ///  terminate ─▶ readWorkload ─┬─▶ transfer addresses ─▶ leaveGossip ─▶ stop answering ─▶ updateStatuses ─┬─▶ exit
 ///                             └─▶ drain routes ─────────────────────────────────────────▶ closeSessions ──┘
 /// ```
+///
+/// On a restart, `releaseStatuses` runs alongside, and replaces `updateStatuses` if the node keeps its addresses.
 extension SpeakerStateMachine {
   /// A step of the shutdown that may have to wait for I/O. Steps run concurrently.
   package enum ShutdownStep: Sendable, Hashable {
@@ -17,6 +19,8 @@ extension SpeakerStateMachine {
     /// Leave the gossip cluster, and reply with ``Input/leftGossip``.
     case leaveGossip
     case closeSessions(BGPShutdownMode, within: Duration)
+    /// Let the status objects outlive the Pod, for its replacement.
+    case releaseStatuses(within: Duration)
     /// Update the status objects of the Services that this node announced on layer 2.
     case updateStatuses([NamespacedName], within: Duration)
     /// Exit once the earlier steps have finished.
@@ -85,7 +89,9 @@ extension SpeakerStateMachine {
     switch reason {
     case .eviction, .uninstall: closeSessions(.withdraw)
     case .nodeShutdown: closeSessions(.drain)
-    case .restart: closeSessions(.restart)
+    case .restart:
+      closeSessions(.restart)
+      effects.append(.shutdown(.releaseStatuses(within: Self.statusUpdateTimeout)))
     case .containerStop where settings.sessionsOutliveSpeaker: closeSessions(.restart)
     case .containerStop, .nodeDrain: drainSharedRoutes(now: now)
     }
@@ -110,8 +116,10 @@ extension SpeakerStateMachine {
       state.isAnswering = false
       let (commands, announced) = layer2.stop()
       effects += commands.map(Effect.layer2) + [.stopped(announced: announced)]
-      effects.append(
-        .shutdown(.updateStatuses(announced.keys.sorted(), within: Self.statusUpdateTimeout)))
+      if !keepsAddresses {
+        effects.append(
+          .shutdown(.updateStatuses(announced.keys.sorted(), within: Self.statusUpdateTimeout)))
+      }
     }
     if let drain = state.drain, drain.end <= now {
       state.drain = nil

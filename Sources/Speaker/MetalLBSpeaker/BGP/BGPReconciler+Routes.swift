@@ -8,11 +8,16 @@ import Synchronization
 extension BGPReconciler {
   /// Reports a change in this node's announcement of a Service, whose routes the backend already has.
   func record(_ change: BGPAnnouncementTracker.Change, of name: NamespacedName) {
+    let isAtStartup = [nil, .withheld(.node(.starting))].contains(change.previousOutcome)
+    // The previous speaker on this node has already recorded the event for a Service that has a status.
+    let isReported = isAtStartup && serviceStatusCache.ownStatus(of: name) != nil
     state.withLock { state in
       if change.addresses.isEmpty {
         state.servicesAwaitingNodeAssignedEvent.remove(name)
         state.servicesAwaitingNodeAssignedEvent.shrinkIfSparse()
-      } else if case .announced = change.outcome, change.addresses != change.previousAddresses {
+      } else if case .announced = change.outcome, change.addresses != change.previousAddresses,
+        !isReported
+      {
         state.servicesAwaitingNodeAssignedEvent.insert(name)
       }
     }

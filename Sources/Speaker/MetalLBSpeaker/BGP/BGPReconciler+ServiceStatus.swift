@@ -41,10 +41,13 @@ extension BGPReconciler {
       uniqueKeysWithValues: announced.map { ($0, found[RouteSource($0), default: []]) })
     let (sessions, now) = (backend.peers, time.now)
     let (assigned, changed, next) = state.withLock { state in
+      let names = Set(sessions.map(\.name))
       state.advertisedPeers.updateSessions(
         established: Set(sessions.filter { $0.state == .established }.map(\.name)),
-        among: Set(sessions.map(\.name)), now: now)
-      let changed = state.advertisedPeers.update(receivers, of: due, now: now)
+        among: names, now: now)
+      let changed = state.advertisedPeers.update(receivers, of: due, now: now) {
+        names.intersection(serviceStatusCache.ownStatus(of: $0)?.peers ?? [])
+      }
       state.advertisedPeersSchedule.recordDelivery(
         of: changed.filter { receivers[$0]?.count == sessions.count })
       let assigned = receivers.filter { !$0.value.isEmpty }.keys
@@ -85,6 +88,8 @@ extension BGPReconciler {
           node: reconciler.options.nodeName, serviceName: service.name,
           serviceNamespace: service.namespace, peers: peers.sorted()))
     }
+
+    func lifetime(of service: NamespacedName) -> StatusLifetime { .speaker }
 
     func mayCreate() async throws -> Bool {
       let now = reconciler.time.now

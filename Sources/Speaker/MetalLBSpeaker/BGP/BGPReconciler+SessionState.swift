@@ -13,6 +13,8 @@ extension BGPReconciler {
   struct SessionStateSource: NodeStatusSource {
     let reconciler: BGPReconciler
 
+    func lifetime(of subject: BGPSessionKey) -> StatusLifetime { .pod }
+
     func desiredStatus(of subject: BGPSessionKey)
       -> NodeStatusWriter<BGPSessionState>.DesiredStatus
     {

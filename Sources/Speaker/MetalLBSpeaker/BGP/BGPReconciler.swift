@@ -66,6 +66,7 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
   let core: SpeakerCore
   let events: BGPEventRecorder
   let time: TimeSource
+  let serviceStatusCache: NodeStatusCache<ServiceBGPStatus>
   let serviceStatusWriter: NodeStatusWriter<ServiceBGPStatus>
   /// The writer of `BGPSessionState` objects, or nil if the backend writes them itself.
   let sessionStateWriter: NodeStatusWriter<BGPSessionState>?
@@ -100,19 +101,19 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
       readConnections: connections
     )
 
-    let serviceCache = NodeStatusCache<ServiceBGPStatus>(
+    serviceStatusCache = NodeStatusCache(
       of: .ownNode, options: options, client: client, time: time, logger: manager.logger)
-    serviceStatusWriter = statuses.makeWriter(for: serviceCache)
+    serviceStatusWriter = statuses.makeWriter(for: serviceStatusCache)
     if backend.writesSessionStates {
       sessionStateCache = nil
       sessionStateWriter = nil
-      statusInformers = [serviceCache.informer]
+      statusInformers = [serviceStatusCache.informer]
     } else {
       let sessionCache = NodeStatusCache<BGPSessionState>(
         of: .ownNode, options: options, client: client, time: time, logger: manager.logger)
       sessionStateCache = sessionCache
       sessionStateWriter = statuses.makeWriter(for: sessionCache)
-      statusInformers = [sessionCache.informer, serviceCache.informer]
+      statusInformers = [sessionCache.informer, serviceStatusCache.informer]
     }
 
     state = Mutex(State(advertisedPeers: AdvertisedPeerTracker(start: time.now)))

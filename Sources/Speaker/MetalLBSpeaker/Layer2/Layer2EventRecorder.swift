@@ -35,7 +35,9 @@ struct Layer2EventRecorder: Sendable {
   // MARK: Services
 
   /// Reports a change in this node's announcement of a Service.
-  func record(_ change: Layer2Ownership.Change, of key: NamespacedName) {
+  ///
+  /// - Parameter isReported: Whether the previous speaker on this node has already reported the announcement.
+  func record(_ change: Layer2Ownership.Change, of key: NamespacedName, isReported: Bool) {
     let service = services.lookup(key).ifPresent
     announcementRecorder.updateAnnouncedMetric(
       for: key, from: change.previousAddresses, to: change.addresses)
@@ -61,7 +63,7 @@ struct Layer2EventRecorder: Sendable {
       }
       guard change.previousAddresses != change.addresses, !change.addresses.isEmpty else { return }
       announcementRecorder.logAnnounced(key, change.addresses, pool: announcement.pool)
-      announcementRecorder.recordNodeAssigned(on: service)
+      if !isReported { announcementRecorder.recordNodeAssigned(on: service) }
     case .interfacesMissing(let missingInterfaces):
       announcementRecorder.logWithdrawal(
         key, change.previousAddresses, reason: missingInterfaces.descriptor.code)

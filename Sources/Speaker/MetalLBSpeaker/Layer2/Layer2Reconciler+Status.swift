@@ -35,8 +35,11 @@ extension Layer2Reconciler: NodeStatusSource {
           conflicts: conflicts.map { ServiceL2Status.Conflict($0.address, $0.conflict) },
           previous: previousOwner(of: service, addresses), terms: terms))
     case .standby(let terms):
-      return .present(
-        ServiceL2Status.makeStandbyStatus(for: service, node: node, terms: terms))
+      let standby = ServiceL2Status.makeStandbyStatus(for: service, node: node, terms: terms)
+      // The previous speaker's record already has these terms, and this one is about to announce the Service again.
+      let isStarting = core.read { $0.layer2[service] == .withheld(.starting) }
+      let stored = statusCache.ownStatus(of: service)?.extensions?.addresses
+      return isStarting && stored == standby.extensions?.addresses ? .unknown : .present(standby)
     case .absent:
       guard mayExist, !core.configurationComplete.isOpen else { return .absent }
       // The Service's pool or advertisement may be among the unreadable objects.
@@ -65,17 +68,16 @@ extension Layer2Reconciler: NodeStatusSource {
           != nil, $0[service]
       )
     }
-    guard let move else { return nil }
+    guard let move else { return statusCache.ownStatus(of: service)?.extensions?.previous }
     if isNew { events.recordMove(move) }
     return ServiceL2Status.PreviousOwner(
       node: move.previousOwner, at: move.time.truncatedToSeconds, cause: move.cause,
       gapMilliseconds: move.gapMilliseconds)
   }
 
-  /// Returns whether the Service's status objects hold ownership records, which must outlive the speaker Pods.
-  func outlivesPod(_ service: NamespacedName) -> Bool {
+  func lifetime(of service: NamespacedName) -> StatusLifetime {
     let now = time.now
-    return core.read { $0.layer2.hasPersistentStatus(service, now: now) }
+    return core.read { $0.layer2.hasPersistentStatus(service, now: now) } ? .daemonSet : .speaker
   }
 
   func cleanupAction(

@@ -143,7 +143,11 @@ final class Layer2Reconciler: Reconciler {
       }
     }
     if let move { events.recordMove(move) }
-    events.record(change, of: service)
+    let inherited = change.isAtStartup ? statusCache.ownStatus(of: service) : nil
+    let isReported =
+      inherited != nil && inherited?.extensions?.announced != false
+      && inherited?.extensions?.conflicts == nil
+    events.record(change, of: service, isReported: isReported)
     // Objects from before this process started may have to be removed.
     if change.previousOutcome == nil, !statusCache.objects(for: service).isEmpty {
       statusWriter.schedule(service)
