@@ -35,7 +35,7 @@ package struct AdvertisedPeerTracker: Sendable {
   ///
   /// - Parameters:
   ///   - services: Limits the update to these Services, whether or not they are announced. Nil updates all Services.
-  ///   - reportedPeers: Returns the peers in a Service's stored status that are still configured.
+  ///   - reportedPeers: Returns peers in a Service's stored status that should still get its routes.
   package mutating func update(
     _ currentPeers: [NamespacedName: Set<String>], of services: Set<NamespacedName>? = nil,
     now: ContinuousClock.Instant, reportedPeers: (NamespacedName) -> Set<String> = { _ in [] }

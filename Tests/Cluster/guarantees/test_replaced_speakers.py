@@ -1,67 +1,16 @@
 """The status objects outlive a speaker's Pod while it is replaced, but not for longer. The garbage collector is real."""
 
-import collections
-import contextlib
-import json
 import time
 
 import pytest
 
 from harness import NAMESPACE, faults
 from harness.api import metallb_object
-from harness.commands import Background, run
+from harness.commands import run
+from harness.reports import NODE, SERVICE_STATUSES, announce, counting_writes, statuses
 from harness.waiting import seconds_until, wait_until
 
 pytestmark = pytest.mark.release
-
-SERVICE_STATUSES = ["ServiceL2Status", "ServiceBGPStatus"]
-# The kinds that the speakers write, or that the controller writes in response.
-REPORTS = [*SERVICE_STATUSES, "ConfigurationState", "BGPPeer", "Event"]
-NODE = "node-2"
-
-
-def announce(installation, count, placement="Hash"):
-    """Announces Services from every node over BGP, and from NODE on layer 2."""
-    api = installation.api
-    installation.create_bgp_pool()
-    selectors = [{"matchLabels": {"kubernetes.io/hostname": NODE}}]
-    api.apply(
-        metallb_object(
-            "L2Advertisement", "bgp", ipAddressPools=["bgp"], nodeSelectors=selectors, extensions={"placement": placement}
-        )
-    )
-    installation.deploy(replicas=1)
-    for index in range(count):
-        installation.create_service(f"web-{index}", "bgp", ipFamilyPolicy="SingleStack")
-
-    def events():
-        return len(api.list("Event", "default", fields="reason=nodeAssigned"))
-
-    nodes = len(installation.lab.nodes)
-    wait_until(lambda: statuses(api) == [count, count] and events() >= count * (nodes + 1), "all is reported", 240, 1)
-
-
-def statuses(api):
-    """The number of NODE's status objects of each kind."""
-    return [sum("status" in item for item in api.list(kind, NAMESPACE, f"metallb.io/node={NODE}")) for kind in SERVICE_STATUSES]
-
-
-@contextlib.contextmanager
-def counting_writes(api):
-    """Yields a counter, which has the number of MetalLB's writes of each kind once the block has ended."""
-    writes = collections.Counter()
-    with contextlib.ExitStack() as stack:
-        watches = {}
-        for kind in REPORTS:
-            path = api.path(kind, None, "", "v1" if kind == "Event" else None)
-            version = api.request("GET", path, limit=1)["metadata"]["resourceVersion"]
-            command = ["kubectl", "get", "--raw", f"{path}?watch=true&resourceVersion={version}"]
-            watches[kind] = stack.enter_context(Background(command))
-        yield writes
-        for kind, watch in watches.items():
-            for change in map(json.loads, watch.read()):
-                print(kind, change["type"], change["object"].get("message", ""))
-                writes[kind] += kind != "Event" or "metallb" in change["object"]["source"].get("component", "")
 
 
 @pytest.mark.timeout(900)
@@ -94,6 +43,29 @@ def test_a_change_during_the_replacement_is_reported(lab, installation):
     wait_until(lambda: statuses(lab.api) == [1, 1], "only the remaining Service has statuses", 25)
     lab.api.delete("MetalLB", "metallb")
     wait_until(lambda: statuses(lab.api) == [0, 0], "uninstalling deletes the statuses", 25)
+
+
+def test_a_withdrawal_is_reported_before_the_new_speaker_has_a_session(lab, installation):
+    announce(installation, 2)
+    with faults.dropping(lab, f"iifname {NODE} tcp dport 179"):
+        installation.replace_speakers(NODE)
+        lab.api.delete("Service", "web-0")
+        wait_until(lambda: statuses(lab.api) == [1, 1], "only the remaining Service has statuses", 15)
+
+
+def test_a_new_speaker_does_not_wait_for_a_peer_that_no_longer_gets_the_routes(lab, installation):
+    announce(installation, 1)
+    lab.api.patch("BGPAdvertisement", "bgp", spec={"peers": ["router"]})
+    lab.api.apply(metallb_object("BGPPeer", "former", myASN=64513, peerASN=64512, peerAddress=lab.host_address("client")))
+
+    def current():
+        [item] = lab.api.list("ServiceBGPStatus", NAMESPACE, f"metallb.io/node={NODE}")
+        return item
+
+    with faults.without_scheduler(lab):
+        installation.delete_speakers(NODE)
+        lab.api.patch("ServiceBGPStatus", current()["metadata"]["name"], status={"peers": ["former", "router"]})
+    wait_until(lambda: current()["status"]["peers"] == ["router"], "the status has only the current peer", 25)
 
 
 def test_statuses_are_not_counted_and_then_deleted_if_no_replacement_starts(lab, installation):

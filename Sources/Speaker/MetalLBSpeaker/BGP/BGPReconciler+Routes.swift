@@ -21,6 +21,11 @@ extension BGPReconciler {
         state.servicesAwaitingNodeAssignedEvent.insert(name)
       }
     }
+    // The tracker may not know the Service yet, and then misses the withdrawal of an inherited status.
+    let isWithdrawn = change.addresses.isEmpty && !change.previousAddresses.isEmpty
+    if isWithdrawn, serviceStatusCache.ownStatus(of: name) != nil {
+      serviceStatusWriter.schedule(name)
+    }
     events.record(change, of: name)
     events.recordSuppressedAggregates(in: change, for: name) {
       core.read { $0.bgp.policy.isFirstAnnouncer(of: $0.snapshot(of: name), cluster: $0.cluster) }

@@ -40,13 +40,14 @@ extension BGPReconciler {
     let receivers = Dictionary(
       uniqueKeysWithValues: announced.map { ($0, found[RouteSource($0), default: []]) })
     let (sessions, now) = (backend.peers, time.now)
+    let names = Set(sessions.map(\.name))
+    let awaited = awaitedPeers(receivers: receivers, among: names)
     let (assigned, changed, next) = state.withLock { state in
-      let names = Set(sessions.map(\.name))
       state.advertisedPeers.updateSessions(
         established: Set(sessions.filter { $0.state == .established }.map(\.name)),
         among: names, now: now)
       let changed = state.advertisedPeers.update(receivers, of: due, now: now) {
-        names.intersection(serviceStatusCache.ownStatus(of: $0)?.peers ?? [])
+        awaited[$0] ?? []
       }
       state.advertisedPeersSchedule.recordDelivery(
         of: changed.filter { receivers[$0]?.count == sessions.count })
@@ -62,6 +63,21 @@ extension BGPReconciler {
     guard let next else { return }
     queue.add(
       .advertisedPeers, after: max(.milliseconds(1), next - now))
+  }
+
+  /// Returns the peers in each Service's stored status that should have its routes, but do not have them yet.
+  private func awaitedPeers(receivers: [NamespacedName: Set<String>], among peers: Set<String>)
+    -> [NamespacedName: Set<String>]
+  {
+    var awaited: [NamespacedName: Set<String>] = [:]
+    for (service, current) in receivers where current.count < peers.count {
+      let missing = peers.subtracting(current)
+        .intersection(serviceStatusCache.ownStatus(of: service)?.peers ?? [])
+      guard !missing.isEmpty, let announcement = core.read({ $0.bgp[service]?.announcement })
+      else { continue }
+      awaited[service] = missing.filter { !announcement.prefixes(for: $0).isEmpty }
+    }
+    return awaited
   }
 
   struct ServiceStatusSource: NodeStatusSource {
