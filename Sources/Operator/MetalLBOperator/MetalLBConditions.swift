@@ -88,9 +88,7 @@ extension MetalLBConditions.Problem {
   private static func effect(of reason: MetalLBReason) -> Effect {
     switch reason {
     case .failedToSync, .waitingForNetworkOperator: .delaysRollout
-    case .monitorsUnavailable, .nodeFailureUnavailable, .rejectedByFRR, .nodesNotReady,
-      .outdatedCRDs:
-      .unrelatedToRollout
+    case .monitorsUnavailable, .rejectedByFRR, .nodesNotReady, .outdatedCRDs: .unrelatedToRollout
     // Every other problem keeps the workloads from matching the spec.
     default: .blocksRollout
     }

@@ -47,9 +47,7 @@ extension StatusChange {
     }
     if let platform = transition(of: MetalLB.ConditionType.platformSupported.rawValue),
       platform.status != .true
-        || [.priorityClassRejected, .hostRulesOff, .ignoredField, .lowMemoryLimit, .unknownValue]
-          .contains(
-            MetalLBReason(rawValue: platform.reason))
+        || ![.supported, .supportedWithAdvice].contains(MetalLBReason(rawValue: platform.reason))
     {
       events.append(Event(isWarning: true, reason: platform.reason, message: platform.message))
     }

@@ -480,6 +480,15 @@ import Testing
     #expect(messages.map { $0.contains(cause ?? "") } == (cause == nil ? [] : [true]))
   }
 
+  @Test(arguments: [false, true])
+  func `Handover is reported as inactive next to an upstream speaker`(hasUpstream: Bool) {
+    var shop = ShopCluster()
+    shop.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())
+    shop.metalLB?.spec?.extensions = .init(failover: .init(connections: .handover))
+    shop.upstreamNodes = hasUpstream ? ["worker-1"] : []
+    #expect(report(shop, []).problems.contains { $0.reason == .inactiveOption } == hasUpstream)
+  }
+
   @Test func `A released ConfigurationState reports no session and takes no query`() {
     var shop = ShopCluster()
     var state = ConfigurationState(

@@ -184,7 +184,7 @@ import Testing
     page.add("## Pod conditions")
     page.add(
       """
-      With `failedNodePods: MarkNotReady`, the controller sets the `Ready` condition of a Service's Pods on a failed node to `False`, \
+      With `failedNodePods: MarkNotReady`, the controller sets the `Ready` condition of a Service's replicas on a failed node to `False`, \
       with the reason `NodeFailure`. See [Failover](../operations/failover.md).
       """)
   }

@@ -407,7 +407,7 @@ enum ReasonDescriptions {
       )
     case .nodeFailureUnavailable:
       (
-        .degraded,
+        .platformSupported,
         "`failedNodePods: MarkNotReady` has no effect, because it requires Kubernetes 1.30 or later and does not work with the upstream controller image."
       )
     case .kubernetesTooOld:

@@ -142,15 +142,16 @@ import Timekeeping
         try await fixture.createMetalLB {
           $0.extensions = .init(failover: .init(failedNodePods: .markNotReady))
         }
-        let degraded = try await fixture.eventuallyCondition(
-          "Degraded", "True", reason: "NodeFailureUnavailable")
-        #expect(degraded.message.hasPrefix("spec.extensions.failover.failedNodePods"))
+        let warning = try await fixture.eventuallyCondition(
+          "PlatformSupported", "True", reason: "NodeFailureUnavailable")
+        #expect(warning.message.hasPrefix("spec.extensions.failover.failedNodePods"))
         let deployment = try await fixture.eventuallyExists(Deployment.self, "controller")
         #expect(deployment.spec?.replicas == 1)
         let binding = try await fixture.client.find(ClusterRoleBinding.self, Self.objectName)
         #expect(binding == nil)
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")
+        try await fixture.eventuallyCondition("Degraded", "False")
       }
     }
   }

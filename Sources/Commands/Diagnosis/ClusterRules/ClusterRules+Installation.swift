@@ -209,26 +209,29 @@ extension ClusterRules {
     ]
   }
 
-  /// Reports that `MarkNotReady` is set, but the speakers cannot form a majority. The operator reports other causes.
+  /// Reports the failover options that the current speakers cannot provide. The operator reports other causes.
   func inactiveOptionProblems() -> [Finding] {
     guard let metalLB = cluster.metalLB, let speakers = cluster.components?[.speaker],
-      metalLB.spec?.extensions?.failover?.failedNodePods == .markNotReady
+      let failover = metalLB.spec?.extensions?.failover
     else { return [] }
-    let cause: String
-    if let node = cluster.speakerIdentities.upstreamNodes.first {
-      cause = "node \(node) runs an upstream speaker"
-    } else if (1..<3).contains(speakers.desiredCount) {
-      cause = "fewer than three nodes run a speaker"
-    } else {
-      return []
+    let upstreamSpeaker = cluster.speakerIdentities.upstreamNodes.first.map {
+      "node \($0) runs an upstream speaker"
     }
-    return [
-      Finding(
-        .warning, .inactiveOption,
-        .object(kind: MetalLB.resource.kind, name: metalLB.metadata.name),
+    let noMajority =
+      (1..<3).contains(speakers.desiredCount) ? "fewer than three nodes run a speaker" : nil
+    var messages: [String] = []
+    if failover.failedNodePods == .markNotReady, let cause = upstreamSpeaker ?? noMajority {
+      messages.append(
         "spec.extensions.failover.failedNodePods is inactive, because \(cause); Services use the Pods of a failed node until Kubernetes detects the failure"
       )
-    ]
+    }
+    if failover.connections == .handover, let cause = upstreamSpeaker {
+      messages.append(
+        "spec.extensions.failover.connections is inactive, because \(cause); connections are reset when their traffic moves to another node"
+      )
+    }
+    let subject = FindingSubject.object(kind: MetalLB.resource.kind, name: metalLB.metadata.name)
+    return messages.map { Finding(.warning, .inactiveOption, subject, $0) }
   }
 
   /// Reports that every node with a speaker is excluded from load balancers, as the only node of a kubeadm cluster is.

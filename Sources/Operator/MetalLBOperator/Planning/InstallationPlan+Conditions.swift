@@ -39,11 +39,10 @@ extension InstallationPlan {
           + [rollout.controllerHold, rollout.speakerHold?.rawValue].compactMap(\.self))
     let explained = progress.addingCauses(
       diagnosis.causes + diagnosis.unreadyNodes.map { "node \($0) is not ready" })
-    let problem =
-      try installationProblem(of: rollout)
-      ?? NodeFailure.unsupportedReason(for: rollout.input).map {
-        .init(reason: .nodeFailureUnavailable, message: $0)
-      }
+    let problem = try installationProblem(of: rollout)
+    let inactiveOption = NodeFailure.unsupportedReason(for: rollout.input).map {
+      MetalLBValidation.Warning(reason: .nodeFailureUnavailable, message: $0)
+    }
     let areSpeakersUpdated = progress.isRolledOut || !metalLB.runsSpeakers
     try removeUnusedFRRConfigurations(
       for: metalLB, backend: backend,
@@ -62,7 +61,8 @@ extension InstallationPlan {
     report(
       metalLB, rollout: explained,
       problem: problems.first { $0.effect != .unrelatedToRollout } ?? problems.first,
-      fieldWarnings: MetalLBValidation.warnings(about: metalLB, backend: backend))
+      fieldWarnings: MetalLBValidation.warnings(about: metalLB, backend: backend)
+        + [inactiveOption].compactMap(\.self))
 
     // Poll, because the operator gets no event when an image is pulled, a Pod is rejected, a missing CRD is
     // installed, or another application's object is deleted.
@@ -70,7 +70,7 @@ extension InstallationPlan {
     if !progress.isRolledOut || diagnosis.needsPolling || nameConflict != nil {
       requeue(after: pollInterval)
     }
-    let isKindMissing = !rollout.unknownKinds.isEmpty || problem?.reason == .nodeFailureUnavailable
+    let isKindMissing = !rollout.unknownKinds.isEmpty || inactiveOption != nil
     if isKindMissing || conflict != nil { requeue(after: .seconds(60)) }
   }
 
