@@ -3,7 +3,7 @@
 Parts:
   services  A load balancer is created, loses an endpoint and is deleted, on three nodes with kube-proxy.
   others    The other everyday changes, on the same nodes.
-  sizes     Changes among few and many load balancers, with one speaker and without kube-proxy.
+  sizes     Changes among few and many load balancers, with one speaker and without kube-proxy or the operator.
 
 Run it as root and on an idle machine, with hack/bench changes. Each value is saved in .build/changes.json immediately.
 """
@@ -11,7 +11,6 @@ Run it as root and on an idle machine, with hack/bench changes. Each value is sa
 import argparse
 import contextlib
 import itertools
-import json
 import os
 import re
 import socket
@@ -19,7 +18,7 @@ import statistics
 import time
 
 from bulk import store_services
-from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock, start_control_plane, write_results
+from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock, publish, start_control_plane, write_results
 from harness import BINARIES, NAMESPACE, ROOT, UPSTREAM
 from harness.api import new_object
 from harness.commands import run
@@ -41,6 +40,7 @@ SPEAKER = "Speaker (ms)"
 PROXY = "kube-proxy (ms)"
 CONTROLLER = "Controller (ms)"
 OPERATOR = "Operator and webhooks (ms)"
+WEBHOOKS = "Webhook server (ms)"
 API_SERVER = "API server (ms)"
 # kube-proxy syncs at most once per second. A change can need a second sync, which must not delay the next change.
 PROXY_SECONDS = 2.2
@@ -122,6 +122,38 @@ def add_address(api, pool):
     api.patch("IPAddressPool", pool, spec={"addresses": [*addresses, f"203.0.113.{2 * len(addresses)}/32"]})
 
 
+def label(api, kind, name, value):
+    api.patch(kind, name, metadata={"labels": {"benchmark": value}})
+
+
+def come_and_go(api, item, seconds):
+    with api.applied(item):
+        time.sleep(seconds)
+    time.sleep(seconds)
+
+
+def everyday_changes(api, value, node, service, pool):
+    """Returns the changes that need no kubelet, by title. Each round needs another `value`."""
+    other = new_object("v1", "Service", "other", spec={"selector": {"app": "web"}, "ports": [{"port": 80}]})
+    heartbeat = {"conditions": [{"type": "Ready", "lastHeartbeatTime": time.strftime("%FT%TZ", time.gmtime())}]}
+
+    def cordon():
+        for is_cordoned in True, None:
+            api.patch("Node", node, spec={"unschedulable": is_cordoned})
+            time.sleep(1)
+
+    return {
+        "A ClusterIP Service comes and goes": lambda: come_and_go(api, other, 1.1),
+        "A load balancer is annotated": lambda: api.patch("Service", service, metadata={"annotations": {"benchmark": value}}),
+        "A Namespace is labeled": lambda: label(api, "Namespace", "default", value),
+        "A Secret is created in MetalLB's namespace": lambda: api.apply(new_object("v1", "Secret", value, NAMESPACE)),
+        "A Node reports its status": lambda: api.patch("Node", node, strategy="strategic-merge", status=heartbeat),
+        "A Node is labeled": lambda: label(api, "Node", node, value),
+        "An address is added to a pool": lambda: add_address(api, pool),
+        "A Node is cordoned and uncordoned": cordon,
+    }
+
+
 # With kube-proxy
 
 
@@ -176,9 +208,6 @@ class LabChanges:
         before = self.proxy_requests()
         return self.meter.measure(change, seconds) | {"Requests to kube-proxy": self.proxy_requests() - before}
 
-    def label(self, kind, name, value):
-        self.api.patch(kind, name, metadata={"labels": {"benchmark": value}})
-
     def service_lifetime(self, pool, policy, protocols):
         number = next(self.numbers)
         name = f"new-{number}"
@@ -186,7 +215,7 @@ class LabChanges:
         address = self.lab.address(index) if pool == "layer2" else ROUTED[4].replace("0/24", str(index))
         ports = [{"name": protocol.lower(), "protocol": protocol, "port": 80, "targetPort": 8080} for protocol in protocols]
         for pod in self.pods.values():
-            self.label("Pod", pod, name)
+            label(self.api, "Pod", pod, name)
         run(["ip", "neighbour", "flush", "to", address])
         delay = {}
 
@@ -201,7 +230,7 @@ class LabChanges:
         owner_pod = self.pods[self.lab.default_owner(address)]
         return {
             "new Service": self.measure(create, PROXY_SECONDS) | delay,
-            "endpoint change": self.measure(lambda: self.label("Pod", owner_pod, None), PROXY_SECONDS / 2),
+            "endpoint change": self.measure(lambda: label(self.api, "Pod", owner_pod, None), PROXY_SECONDS / 2),
             "deletion": self.measure(lambda: self.api.delete("Service", name), PROXY_SECONDS),
         }
 
@@ -225,34 +254,12 @@ class LabChanges:
                 yield title, self.measure(changes[title], 1)
 
     def other_changes(self, value):
-        api = self.api
-        node = self.lab.nodes[0]
         container = {"name": "web", "image": "docker.io/lab/echo:1"}
         pod = new_object("v1", "Pod", "other", spec={"containers": [container], "terminationGracePeriodSeconds": 1})
-        service = new_object("v1", "Service", "other", spec={"selector": {"app": "web"}, "ports": [{"port": 80}]})
-        heartbeat = {"conditions": [{"type": "Ready", "lastHeartbeatTime": time.strftime("%FT%TZ", time.gmtime())}]}
-
-        def come_and_go(item, seconds):
-            with api.applied(item):
-                time.sleep(seconds)
-            time.sleep(seconds)
-
-        def cordon():
-            for is_cordoned in True, None:
-                api.patch("Node", node, spec={"unschedulable": is_cordoned})
-                time.sleep(1)
-
-        return {
-            "A ClusterIP Service comes and goes": lambda: come_and_go(service, 1.1),
-            "A load balancer is annotated": lambda: api.patch("Service", "web", metadata={"annotations": {"benchmark": value}}),
-            "A Namespace is labeled": lambda: self.label("Namespace", "default", value),
-            "A Secret is created in MetalLB's namespace": lambda: api.apply(new_object("v1", "Secret", value, NAMESPACE)),
-            "A Node reports its status": lambda: api.patch("Node", node, strategy="strategic-merge", status=heartbeat),
-            "A Node is labeled": lambda: self.label("Node", node, value),
-            "An address is added to a pool": lambda: add_address(api, "layer2"),
-            "A BGP community is added": lambda: api.patch("BGPAdvertisement", "bgp", spec={"communities": [f"64512:{value}"]}),
-            "An unrelated Pod comes and goes": lambda: come_and_go(pod, 2),
-            "A Node is cordoned and uncordoned": cordon,
+        communities = {"communities": [f"64512:{value}"]}
+        return everyday_changes(self.api, value, self.lab.nodes[0], "web", "layer2") | {
+            "A BGP community is added": lambda: self.api.patch("BGPAdvertisement", "bgp", spec=communities),
+            "An unrelated Pod comes and goes": lambda: come_and_go(self.api, pod, 2),
         }
 
 
@@ -304,19 +311,27 @@ def measure_size(network, size, path, rounds):
             "a Node without a speaker goes": meter.measure(lambda: api.delete("Node", "other")),
         }
 
+    def others():
+        changes = everyday_changes(api, f"{time.time_ns()}", "n1", "s0", "pool")
+        return {title[0].lower() + title[1:]: meter.measure(change, 1) for title, change in changes.items()}
+
     groups = {"Service": service_lifetime}
     if size == max(options.sizes):
         groups["Node"] = node_lifetime
-        groups["pool"] = lambda: {"an address is added to the pool": meter.measure(lambda: add_address(api, "pool"))}
+        groups["others"] = others
     api.patch("IPAddressPool", "pool", spec={"addresses": [POOL]})
     with contextlib.ExitStack() as stack:
         start = time.monotonic()
         speaker = stack.enter_context(network.start_speaker(path, 1))
-        pids = {CONTROLLER: [], API_SERVER: [plane.api_server.pid], SPEAKER: [speaker.pid]}
+        pids = {CONTROLLER: [], WEBHOOKS: [], API_SERVER: [plane.api_server.pid], SPEAKER: [speaker.pid]}
         if has_controller:
             arguments = ["--webhook-mode", "disabled"]
             environment = component_environment("controller", node_address(3), has_gossip=False)
             pids[CONTROLLER] = [stack.enter_context(network.start(path, "controller", 3, arguments, environment)).pid]
+        # Upstream's controller serves the webhooks itself.
+        if not os.path.isdir(path):
+            pids[WEBHOOKS] = [stack.enter_context(network.start_webhook_server(path, 4)).pid]
+            stack.enter_context(api.applied(network.webhook_configuration(4)))
         wait_until(lambda: all(find_owners([service_address(size - 1)], 0.2).values()), "the speaker announces")
         network.wait_for_statuses(speaker, "ServiceL2Status", size, timeout=300)
         time.sleep(max(0, start + STARTUP_SECONDS - 3 - time.monotonic()))
@@ -331,9 +346,8 @@ def compare_sizes():
     with start_control_plane(POOL) as plane:
         network = SpeakerNetwork(plane)
         network.create_nodes([1])
-        plane.network.add_host("n3")
-        plane.network.connect("n3", f"{node_address(3)}/16")
-        run("ip -n n3 route add default dev eth0")
+        for node in 3, 4:
+            network.add_host(f"n{node}", node_address(node))
         plane.create_pod("controller", "n1", node_address(3), "controller")
         endpoints = [{"addresses": ["10.64.0.1"], "nodeName": "n1", "conditions": {"ready": True}}]
         for previous, size in itertools.pairwise([0, *sorted(options.sizes)]):
@@ -354,17 +368,6 @@ def add_result(name, part, change, costs):
     write_results(ROOT / ".build/changes.json", {part: table.rows for part, table in tables.items()})
 
 
-def record():
-    """Replaces the published values that this run has measured, and keeps all others."""
-    file = ROOT / "Benchmarks/results.json"
-    results = json.loads(file.read_text())
-    for part, table in tables.items():
-        for row, samples in table.rows.items():
-            if published := {name: samples[name] for name in (OURS, THEIRS) if name in samples}:
-                results["benchmarks"].setdefault(f"changes-{part}", {}).setdefault(row, {}).update(published)
-    write_results(file, results)
-
-
 def parse_options():
     parser = argparse.ArgumentParser(
         prog="hack/bench changes", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
@@ -381,7 +384,7 @@ def parse_options():
         "--changes",
         default="",
         metavar="REGEX",
-        help='selects cases of the part services ("BGP, Local"), titles of others, and "Service", "Node" or "pool" in sizes',
+        help='selects cases of the part services ("BGP, Local"), titles of others, and "Service", "Node" or "others" in sizes',
     )
     parser.add_argument("--rounds", type=int, default=3, help="the number of rounds (default: %(default)s)")
     parser.add_argument("--count", type=int, default=1, help="a round is the mean of this many changes (default: %(default)s)")
@@ -391,7 +394,7 @@ def parse_options():
         type=int,
         default=[10, 1000, 3000],
         metavar="COUNT",
-        help="the numbers of Services; Nodes and the pool change only with the largest (default: 10 1000 3000)",
+        help="the numbers of Services; only the largest also gets the other changes (default: 10 1000 3000)",
     )
     parser.add_argument("--record", action="store_true", help=f'publish the results of "{OURS}" and of upstream in the guide')
     result = parser.parse_args()
@@ -407,8 +410,8 @@ def main():
         compare_sizes()
     for part, table in tables.items():
         table.print_table(part)
-    if options.record:
-        record()
+        if options.record:
+            publish(f"changes-{part}", table)
 
 
 options = parse_options()

@@ -1598,7 +1598,7 @@ spec:
                           majority of the speakers have detected the failure. It marks only the Pods of ReplicaSets and
                           DaemonSets, unless they have the annotation metallb.io/keep-ready. "MarkNotReady" requires
                           Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly
-                          detection. "MarkNotReady" is experimental.
+                          detection.
                         enum: [Keep, MarkNotReady]
                       connections:
                         type: string
@@ -1608,7 +1608,7 @@ spec:
                           survive, because a node forwards the packets of unknown connections to the nodes that may hold
                           them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover"
                           requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The
-                          nodes that announce an address must share a subnet. "Handover" is experimental.
+                          nodes that announce an address must share a subnet.
                         enum: [Reset, Handover]
                       drainOn:
                         type: array

@@ -85,6 +85,34 @@ struct ClientHost: Sendable {
       last: "\(failures) requests failed")
   }
 
+  /// Repeats the request until so many succeed in a row that all Pods must be reachable. Returns the time at which the
+  /// first of them started, and the number of requests and failures before it.
+  func fetchUntilStable(_ address: String) async throws -> (
+    since: ContinuousClock.Instant, requests: Int, failures: Int
+  ) {
+    let deadline = ContinuousClock.now.advanced(by: .stepTimeout)
+    var since = ContinuousClock.now
+    var requests = 0
+    var failures = 0
+    var successesInARow = 0
+    while successesInARow < 50 {
+      guard ContinuousClock.now < deadline else {
+        throw ScenarioError.timedOut(
+          what: "all requests to http://\(address):80/ to succeed", after: .stepTimeout,
+          last: "\(failures) of \(requests) requests failed")
+      }
+      requests += 1
+      if try await fetch(address) == nil {
+        failures += 1
+        successesInARow = 0
+        since = .now
+      } else {
+        successesInARow += 1
+      }
+    }
+    return (since, requests - successesInARow, failures)
+  }
+
   /// Returns the MAC address in the client's neighbor table, or nil if there is none.
   func neighborMACAddress(of address: String) async throws -> MACAddress? {
     let output = try await CommandRunner.run(

@@ -8,7 +8,7 @@ internal import OperatorRendering
 private import Glibc
 
 extension LabScenario {
-  /// Crashes the node that owns the address, and sends requests until another node responds.
+  /// Crashes the node that owns the address, and sends requests until they all succeed again.
   func failOver(
     _ address: String, from owner: String, _ summary: inout ScenarioSummary
   ) async throws {
@@ -24,6 +24,9 @@ extension LabScenario {
         guard next.node != owner else {
           throw ScenarioError.failed("\(address) still resolves to \(owner), which has crashed")
         }
+        // The other nodes keep sending connections to the crashed node's Pod until Kubernetes notices the crash.
+        let stable = try await clientHost.fetchUntilStable(address)
+        let recovery = stable.since - begin
         let announcement = capture.frames.first {
           $0.time >= wall && $0.announces(address) { $0 != oldMAC }
         }
@@ -33,6 +36,7 @@ extension LabScenario {
           "ownerBefore": .string(owner), "ownerAfter": .string(next.node),
           "failoverSeconds": .double(elapsed.roundedSeconds),
           "failedAttempts": .integer(Int64(failures)),
+          "lastFailureSeconds": .double(recovery.roundedSeconds),
         ]
         text += "\nARP: \(address) is at \(next.macAddress) (\(next.node))"
         if let announcement {
@@ -40,6 +44,9 @@ extension LabScenario {
           text += ", announced after \(delay.secondsText)"
           measurements["firstGratuitousSeconds"] = .double(delay.roundedSeconds)
         }
+        text +=
+          "\nlast failure after \(recovery.secondsText): \(stable.failures) of the next \(stable.requests) requests failed"
+        summary.timeToLastFailure = recovery
         summary.ownerAfterFailover = next.node
         summary.failoverTime = elapsed
         return .init(text, measurements)

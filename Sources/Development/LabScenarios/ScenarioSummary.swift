@@ -13,6 +13,8 @@ package struct ScenarioSummary: Sendable, Hashable {
   package var timeToReachable: Duration?
   /// The time from the crash of the announcing node until the client gets a response again.
   package var failoverTime: Duration?
+  /// The time from the same crash until the last failed request.
+  package var timeToLastFailure: Duration?
   /// The router results, or nil if the lab has no router.
   package var router: RouterResults?
   /// Resident memory of the operator, in bytes.
@@ -38,6 +40,7 @@ package struct ScenarioSummary: Sendable, Hashable {
         ("Time to assign address", text(timeToAddress)),
         ("Time to first response", text(timeToReachable)),
         ("Failover time", text(failoverTime)),
+        ("Time to last failure", text(timeToLastFailure)),
       ] + (routed ?? []) + [
         ("Operator memory", operatorMemoryBytes.map(BinaryMemoryUsage.format) ?? "-"),
         ("Objects remaining", remainingObjectCount.map(String.init) ?? "-"),
@@ -50,7 +53,8 @@ package struct ScenarioSummary: Sendable, Hashable {
       "address": string(address), "ownerBefore": string(ownerBeforeFailover),
       "ownerAfter": string(ownerAfterFailover), "availableSeconds": timeToAvailable.jsonSeconds,
       "addressSeconds": timeToAddress.jsonSeconds, "reachableSeconds": timeToReachable.jsonSeconds,
-      "failoverSeconds": failoverTime.jsonSeconds, "router": router?.json ?? .null,
+      "failoverSeconds": failoverTime.jsonSeconds,
+      "lastFailureSeconds": timeToLastFailure.jsonSeconds, "router": router?.json ?? .null,
       "operatorMemoryBytes": operatorMemoryBytes.map { .integer(Int64($0)) } ?? .null,
       "objectsLeft": remainingObjectCount.map { .integer(Int64($0)) } ?? .null,
     ]

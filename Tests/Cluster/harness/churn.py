@@ -1,21 +1,18 @@
 """Runs all components without kubelets, and creates and deletes every kind of object with names and addresses that never repeat."""
 
-import base64
 import contextlib
 import ipaddress
 import re
 from collections.abc import Iterator
-
-import yaml
 
 from harness import NAMESPACE
 from harness.aliases import JSONObject, StrPath
 from harness.api import API_ERRORS, condition, ingress_addresses, metallb_object, new_object
 from harness.commands import CommandError, run
 from harness.control_plane import ControlPlane
-from harness.installation import operator_manifest
 from harness.network import arp_responders, on
 from harness.speakers import (
+    CERTIFICATE_ARGUMENTS,
     CLIENT_ADDRESS,
     METRICS_PORT,
     SpeakerNetwork,
@@ -94,44 +91,26 @@ class Churn:
         self.network.create_services(range(4))
         self.processes = {f"speaker {node}": self.network.start_speaker(binary, node) for node in (1, 2)}
 
-        subject = f"-subj /CN=test -addext subjectAltName=IP:{node_address(NODES['webhook server'])}"
-        run(f"mkdir certs; cd certs; openssl req -x509 -nodes {subject} -keyout tls.key -out tls.crt", cwd=plane.directory)
-        webhooks = "--disable-cert-rotation --cert-dir=certs"
+        for name in "controller", "webhook server", "operator":
+            self.network.add_host(f"n{NODES[name]}", node_address(NODES[name]))
         self._start("controller", f"controller --port={METRICS_PORT} --webhook-mode=disabled")
-        self._start("webhook server", f"controller --port={METRICS_PORT} --webhook-mode=onlywebhook {webhooks}")
-        self._start("operator", f"operator --metrics-addr=:{METRICS_PORT} --enable-leader-election {webhooks}")
+        self.processes["webhook server"] = self.network.start_webhook_server(binary, NODES["webhook server"])
+        self._start(
+            "operator", f"operator --metrics-addr=:{METRICS_PORT} --enable-leader-election {' '.join(CERTIFICATE_ARGUMENTS)}"
+        )
         for workload in ("Deployment", "controller"), ("DaemonSet", "speaker"):
             self._wait(lambda: plane.mark_rolled_out(*workload), "the operator creates the workloads")
         assert not self.churned_series()
-        self._register_webhooks()
+        self.api.apply(self.network.webhook_configuration(NODES["webhook server"]))
 
     def _start(self, name, command):
         node = NODES[name]
-        self._add_host(f"n{node}", node_address(node))
         component, *arguments = command.split()
         environment = component_environment(component, node_address(node), has_gossip=False)
         if component == "operator":
             environment = {"POD_NAME": "operator", "OPERATOR_NAMESPACE": NAMESPACE}
             environment |= dict.fromkeys(["CONTROLLER_IMAGE", "SPEAKER_IMAGE"], "example.org/metallb:v1")
         self.processes[name] = self.network.start(self.binary, component, node, arguments, environment)
-
-    def _add_host(self, name, address):
-        self.plane.network.add_host(name)
-        self.plane.network.connect(name, f"{address}/16")
-        on(name, f"ip route add default via {CLIENT_ADDRESS}")
-
-    def _register_webhooks(self):
-        """Makes the API server call the webhook server, without a Service."""
-        origin = f"https://{node_address(NODES['webhook server'])}:9443"
-        authority = base64.b64encode((self.plane.directory / "certs/tls.crt").read_bytes()).decode()
-        webhooks = [
-            webhook | {"failurePolicy": "Fail", "clientConfig": {"url": origin + service["path"], "caBundle": authority}}
-            for item in yaml.load_all(operator_manifest(), yaml.CSafeLoader)
-            for webhook in item.get("webhooks", [])
-            if (service := webhook["clientConfig"]["service"])["name"] == "metallb-webhook-service"
-        ]
-        assert webhooks
-        self.api.apply(new_object("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "test", webhooks=webhooks))
 
     def _wait(self, check, description):
         def is_done():
@@ -185,7 +164,7 @@ class Churn:
         """Adds a node whose speaker joins the others, until the end of the block."""
         name = current.name
         host = f"c{current.number}"
-        self._add_host(host, current.node_address)
+        self.network.add_host(host, current.node_address)
         self.plane.create_node(name, current.node_address)
         self.plane.create_pod(name, name, current.node_address)
         environment = component_environment(name, current.node_address, has_gossip=True) | {"METALLB_NODE_NAME": name}

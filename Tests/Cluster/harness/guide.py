@@ -21,7 +21,7 @@ _MASKS = {
     r"node-\d((,| and) node-\d)*": "NODES",
     r"(\w\w:){5}\w\w": "MAC",
     r":\d+/TCP +\w+": ":NODEPORT/TCP AGE",
-    r"[\d.]+ (m?s|failed requests)": "MEASUREMENT",
+    r"([\d.]+ (m?s|failed requests)|\d+ of the next \d+)": "MEASUREMENT",
     r"\d+(\.\d+){3}": "IP",
     # The README wraps long lines.
     r"\s+": " ",

@@ -20,8 +20,8 @@ from harness.waiting import wait_until
 
 # The range in the samples and the guide, which stands for the user's addresses.
 EXAMPLE_RANGE = "192.0.2.240-192.0.2.250"
-# The `spec.extensions` that shorten a failover and keep its connections, which are tested together.
-PRODUCTION = {"failover": {"failedNodePods": "MarkNotReady", "connections": "Handover"}}
+# The `spec.extensions` that we recommend for production.
+PRODUCTION = yaml.safe_load((ROOT / "samples/metallb-production.yaml").read_text())["spec"]["extensions"]
 # The webhooks reject the deletion of an object that an earlier kind in this list refers to.
 CONFIGURATION_KINDS = [
     "L2Advertisement",

@@ -3,6 +3,7 @@
 There are no kubelets, and one rule stands in for kube-proxy. Nodes are numbers, which are also the last byte of their MAC address.
 """
 
+import base64
 import contextlib
 import json
 import os
@@ -11,11 +12,14 @@ import re
 import socket
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
+import yaml
+
 from harness import NAMESPACE
-from harness.aliases import Argument, Environment, StrPath
+from harness.aliases import Argument, Environment, JSONObject, StrPath
 from harness.api import metallb_object, new_object
 from harness.commands import Background, CommandError, network_namespace, run
 from harness.control_plane import ControlPlane, gossip_environment
+from harness.installation import operator_manifest
 from harness.limits import SmallNode
 from harness.network import arp_responders, on
 from harness.waiting import wait_until
@@ -24,6 +28,8 @@ from harness.waiting import wait_until
 CLIENT_ADDRESS = "198.18.0.1"
 POOL = "198.18.32.0/19"
 METRICS_PORT = 7472
+# Selects the certificate that `start_webhook_server` creates.
+CERTIFICATE_ARGUMENTS = ["--disable-cert-rotation", "--cert-dir=certs"]
 _BACKEND_PORT = 8000  # The operator listens on 8080.
 # Upstream's default list.
 _EXCLUDED_INTERFACES = [
@@ -87,15 +93,18 @@ class SpeakerNetwork:
         run(f"ip address add {CLIENT_ADDRESS}/16 dev lan")
         plane.write("etc/metallb/excludel2.yaml", json.dumps({"announcedInterfacesToExclude": _EXCLUDED_INTERFACES}))
 
+    def add_host(self, name: str, address: str, mac: str | None = None) -> None:
+        self.plane.network.add_host(name)
+        self.plane.network.connect(name, f"{address}/16", mac=mac)
+        on(name, f"ip route add default via {CLIENT_ADDRESS}")
+
     def create_nodes(self, nodes: Iterable[int], answers_probes: bool = True) -> None:
         """Creates a network namespace, a Node and a speaker Pod for each node."""
         plane = self.plane
         for node in nodes:
             name = f"n{node}"
             address = node_address(node)
-            plane.network.add_host(name)
-            plane.network.connect(name, f"{address}/16", mac=f"02:00:00:00:00:{node:02x}")
-            on(name, f"ip route add default via {CLIENT_ADDRESS}")
+            self.add_host(name, address, mac=f"02:00:00:00:00:{node:02x}")
             if answers_probes:
                 # Speakers probe each other's nodes with SYNs, and never complete a connection.
                 with network_namespace(f"/run/netns/{name}"):
@@ -143,6 +152,28 @@ class SpeakerNetwork:
         environment = component_environment(f"speaker-{node}", node_address(node), has_gossip=True)
         environment["METALLB_NODE_NAME"] = f"n{node}"
         return self.start(path, "speaker", node, ["--port", METRICS_PORT, *arguments], environment, wrapper)
+
+    def start_webhook_server(self, path: StrPath, node: int) -> Background:
+        """Starts the webhook server with a new certificate. It gets requests once `webhook_configuration` is applied."""
+        subject = f"-subj /CN=test -addext subjectAltName=IP:{node_address(node)}"
+        run(
+            f"mkdir -p certs; cd certs; openssl req -x509 -nodes {subject} -keyout tls.key -out tls.crt", cwd=self.plane.directory
+        )
+        arguments = [f"--port={METRICS_PORT}", "--webhook-mode=onlywebhook", *CERTIFICATE_ARGUMENTS]
+        return self.start(path, "controller", node, arguments, component_environment("controller", node_address(node), False))
+
+    def webhook_configuration(self, node: int) -> JSONObject:
+        """Returns the object that makes the API server call the webhook server on a node, without a Service."""
+        origin = f"https://{node_address(node)}:9443"
+        authority = base64.b64encode((self.plane.directory / "certs/tls.crt").read_bytes()).decode()
+        webhooks = [
+            webhook | {"failurePolicy": "Fail", "clientConfig": {"url": origin + service["path"], "caBundle": authority}}
+            for item in yaml.load_all(operator_manifest(), yaml.CSafeLoader)
+            for webhook in item.get("webhooks", [])
+            if (service := webhook["clientConfig"]["service"])["name"] == "metallb-webhook-service"
+        ]
+        assert webhooks
+        return new_object("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "test", webhooks=webhooks)
 
     def wait_for_statuses(self, speaker: Background, kind: str, count: int, timeout: float) -> None:
         """Allows for a few resources that a speaker has duplicated or left behind."""

@@ -29,6 +29,8 @@ def test_without_ipv6_the_demo_installs_fails_over_changes_backend_and_proxy_and
     assert summary["ownerBefore"] and summary["ownerBefore"] != summary["ownerAfter"]
     # Kubernetes would notice the crash only at the end of the node's grace period.
     assert summary["failoverSeconds"] < 10
+    # Until then, the node's Pod keeps getting connections.
+    assert summary["lastFailureSeconds"] > summary["failoverSeconds"] + 2
     assert summary["objectsLeft"] == 0
     outages = [(switch["backend"], switch["withoutRouteSeconds"]) for switch in summary["router"]["switches"]]
     assert outages == [("frr", 0), ("native", 0)]
@@ -36,5 +38,5 @@ def test_without_ipv6_the_demo_installs_fails_over_changes_backend_and_proxy_and
     proxy_change = [result.get("proxyMode") for result in results].index("iptables")
     assert any("reachableSeconds" in result for result in results[proxy_change:])
 
-    excerpts = r".* ELAPSED .*\n", r".* send a request .*\n.*\n", r".* crash node-.*\n.*\n"
+    excerpts = r".* ELAPSED .*\n", r".* send a request .*\n.*\n", r".* crash node-.*\n.*\n.*\n"
     guide.assert_readme_shows("Try it without a cluster", "".join(re.search(pattern, demo.output)[0] for pattern in excerpts))

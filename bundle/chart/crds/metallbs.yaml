@@ -1391,13 +1391,13 @@ spec:
                         - Disabled
                       failedNodePods:
                         type: string
-                        description: What happens to the Pods of a failed node. With "Keep" (the default), they remain Service endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the controller sets their Ready condition to False about 1 second after a majority of the speakers have detected the failure. It marks only the Pods of ReplicaSets and DaemonSets, unless they have the annotation metallb.io/keep-ready. "MarkNotReady" requires Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly detection. "MarkNotReady" is experimental.
+                        description: What happens to the Pods of a failed node. With "Keep" (the default), they remain Service endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the controller sets their Ready condition to False about 1 second after a majority of the speakers have detected the failure. It marks only the Pods of ReplicaSets and DaemonSets, unless they have the annotation metallb.io/keep-ready. "MarkNotReady" requires Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly detection.
                         enum:
                         - Keep
                         - MarkNotReady
                       connections:
                         type: string
-                        description: 'What happens to open TCP connections when an address moves to another node or a router rehashes its ECMP flows: "Reset" (the default) or "Handover". With "Handover", the connections survive, because a node forwards the packets of unknown connections to the nodes that may hold them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover" requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The nodes that announce an address must share a subnet. "Handover" is experimental.'
+                        description: 'What happens to open TCP connections when an address moves to another node or a router rehashes its ECMP flows: "Reset" (the default) or "Handover". With "Handover", the connections survive, because a node forwards the packets of unknown connections to the nodes that may hold them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover" requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The nodes that announce an address must share a subnet.'
                         enum:
                         - Reset
                         - Handover
