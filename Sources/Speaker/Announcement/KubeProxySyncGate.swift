@@ -62,8 +62,8 @@ package struct KubeProxySyncGate: Sendable {
     var hasNewAddress: Bool
     /// Whether an early announcement would cut off UDP senders permanently.
     var protectsSenders = false
-    /// Whether a metrics page has proved that kube-proxy is behind, so that another sync is certain.
-    var hasSeenBacklog = false
+    /// The families in which a metrics page has proved that kube-proxy is behind, with their number of syncs at that time.
+    var provenBacklogs: [AddressFamily: Int] = [:]
     var syncedFamilies: Set<AddressFamily> = []
     /// The families for which the last metrics page showed changes after the start of the last sync.
     var backloggedFamilies: Set<AddressFamily> = []
@@ -228,8 +228,8 @@ package struct KubeProxySyncGate: Sendable {
   private func deadline(of wait: Wait) -> ContinuousClock.Instant {
     guard wait.protectsSenders else { return wait.start + Self.timeout }
     let period =
-      wait.hasSeenBacklog
-      ? Self.longestSyncPeriod : min(history.minSyncPeriod, Self.longestSyncPeriod)
+      wait.provenBacklogs.isEmpty
+      ? min(history.minSyncPeriod, Self.longestSyncPeriod) : Self.longestSyncPeriod
     return wait.start + max(Self.timeout, period + Self.syncAllowance)
   }
 
@@ -262,7 +262,12 @@ package struct KubeProxySyncGate: Sendable {
         isIncluded = true
       } else if let queued = report.lastQueuedTime {
         let hasBacklog = queued > sync.earliestStart + Self.syncStartTolerance
-        if queued > sync.end { wait.hasSeenBacklog = true }
+        if queued > sync.end {
+          wait.provenBacklogs[family] = report.syncCount
+        } else if let count = wait.provenBacklogs[family], report.syncCount >= count + 2 {
+          // The first of these syncs may have been running already, but the second one has cleared the backlog.
+          wait.provenBacklogs[family] = nil
+        }
         wait.backloggedFamilies.set(family, isMember: hasBacklog)
         let isReceived =
           queued >= start - Self.watchSkew || ageAtRequest >= Self.assumedDeliveryDelay

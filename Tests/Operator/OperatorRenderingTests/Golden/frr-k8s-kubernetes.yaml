@@ -727,6 +727,8 @@ metadata:
     component: speaker
     helm.sh/chart: metallb-0.0.0
     metallb.io/inventory: metallb-system
+  annotations:
+    metallb.io/upstream-image: "true"
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
     kind: MetalLB
