@@ -190,6 +190,10 @@ class Cluster(contextlib.ExitStack):
         # The service proxy rewrites the destination of an ordinary socket before a capture sees the packet.
         rules = [f"{ip_keyword(address)} daddr {address} counter" for address in self.addresses]
         rules += [f"{SYN} tcp dport {port} counter" for port in ports]
+        if lab.api.get("MetalLB", "metallb").get("spec", {}).get("extensions") == PRODUCTION:
+            # Connection handover verifies its paths with TCP resets from port 1, which open no connection.
+            expression += " and not tcp src port 1"
+            rules.insert(0, "tcp sport 1 tcp flags rst accept")
         with self.unaffected(), contextlib.ExitStack() as stack:
             captures = {node: stack.enter_context(lab.capturing(node, "-i", "any", expression)) for node in lab.nodes}
             tables = {node: stack.enter_context(faults.filtering(lab.netns(node), "output", *rules)) for node in lab.nodes}
