@@ -56,10 +56,11 @@ def crashes(installation, address):
     def are_pods_ready():
         return all(condition(pod, "Ready").get("status") == "True" for pod in lab.api.list("Pod", ""))
 
-    for _ in range(options.rounds):
+    for number in range(options.rounds):
         wait_until(are_pods_ready, "all Pods are ready", interval=1)
         wait_until_serving([address])
-        time.sleep(10)
+        # MarkNotReady ignores a node that fails again within a minute after its return.
+        time.sleep(70 if number else 10)
         with faults.isolated(lab, node := lab.wait_for_default_owner(address)), Requests([address]) as requests:
             yield "The owner crashes: another node has the address (s)", lab.seconds_until_move(address, node)
             requests.wait_for_recovery()
