@@ -212,6 +212,7 @@ private struct FakeKubeProxy {
       let web = Self.snapshot(["192.0.2.\(index + 1)"], hasUDP: hasUDP)
       let wait = try Self.wait(&gate, for: web, proxy, creationTime: creation, at: assignment)
       #expect(wait.pages == pages)
+      #expect(wait.requests.map(\.includesConfiguration) == [hasUDP, false, false])
       #expect(proxy.hasRules(forChangeAt: assignment, now: wait.end))
       #expect(!proxy.hasRules(forChangeAt: assignment, now: wait.end - .milliseconds(100)))
     }

@@ -62,6 +62,8 @@ package struct KubeProxySyncGate: Sendable {
     var hasNewAddress: Bool
     /// Whether an early announcement would cut off UDP senders permanently.
     var protectsSenders = false
+    /// Whether kube-proxy has reported its `minSyncPeriod` during this wait.
+    var knowsSyncPeriod = false
     /// The families in which a metrics page has proved that kube-proxy is behind, with their number of syncs at that time.
     var provenBacklogs: [AddressFamily: Int] = [:]
     var syncedFamilies: Set<AddressFamily> = []
@@ -180,9 +182,11 @@ package struct KubeProxySyncGate: Sendable {
       }
     let page: KubeProxySyncStatus.Page = isHealthEnough ? .health : .metrics
     activeRequest = (page, start: now)
+    let needsConfiguration = waits.values.contains {
+      $0.protectsSenders && (!$0.knowsSyncPeriod || history.pause == nil)
+    }
     return KubeProxySyncStatus.Request(
-      page: page, allowsMetrics: allowsMetrics(now: now),
-      includesConfiguration: waits.values.contains(where: \.protectsSenders))
+      page: page, allowsMetrics: allowsMetrics(now: now), includesConfiguration: needsConfiguration)
   }
 
   /// Handles a report from kube-proxy.
@@ -245,6 +249,7 @@ package struct KubeProxySyncGate: Sendable {
     _ wait: inout Wait, with status: KubeProxySyncStatus, now: ContinuousClock.Instant,
     wallTime: Duration
   ) {
+    if status.minSyncPeriod != nil { wait.knowsSyncPeriod = true }
     let elapsed = now - wait.start
     let start = wallTime - elapsed
     // A slow page describes an earlier time.
