@@ -92,7 +92,6 @@ def explain_in_the_documented_pod():
     return result.stdout
 
 
-@pytest.mark.release
 def test_the_quick_start_works_on_an_empty_cluster(empty_lab):
     follow_quick_start(empty_lab)
 
