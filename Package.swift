@@ -115,7 +115,7 @@ let groups: [[Target]] = [
       tests("Timekeeping", ["ManualTime", "SeededRandomness"]),
       tests("Cryptography", ["SeededRandomness", nioSSL]),
       tests("PrometheusMetrics", [coreMetrics]),
-      tests("ErrorText", [nioCore, nioPosix]),
+      tests("ErrorText", ["CodingErrorText", nioCore, nioPosix]),
       tests(
         "LinuxNetwork",
         [

@@ -39,6 +39,12 @@ extension [any CodingKey] {
 }
 
 extension Error {
-  /// The description of an error from decoding an object.
-  package var decodingText: String { (self as? DecodingError)?.fieldDescription ?? "\(self)" }
+  /// The description of an error from decoding or encoding an object.
+  package var codingText: String {
+    switch self {
+    case let error as DecodingError: error.fieldDescription
+    case let error as EncodingError: error.fieldDescription
+    default: "\(self)"
+    }
+  }
 }

@@ -1,6 +1,5 @@
 import ErrorText
 package import KubernetesAPI
-import KubernetesClient
 
 extension ResourceKind {
   /// Converts an object of this kind that was read as JSON.

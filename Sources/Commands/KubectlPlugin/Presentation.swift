@@ -3,7 +3,6 @@ import ClusterAccess
 import Diagnosis
 import ErrorText
 import KubernetesAPI
-import KubernetesClient
 import Reports
 
 /// The result of a command, as text and as JSON.

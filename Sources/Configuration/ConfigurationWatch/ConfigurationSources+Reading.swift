@@ -46,7 +46,8 @@ extension ConfigurationSources {
     try await self.init(
       configMaps: configMaps ?? [], configMapName: LegacyDocument.configMapName, metalLB: metalLB,
       bgpType: bgpType)
-    (nodes, occupiedAddresses) = try await addresses
+    nodes = try await addresses.nodeLabels
+    occupiedAddresses = try await addresses.occupied
     retainedAddresses = RetainedAddresses.entries(of: try await retainedEntries.first)
     for mutation in try await mutations { mutation(&self) }
   }
@@ -149,7 +150,7 @@ extension APIClient {
   /// Reads the labels of the nodes, and the addresses that the cluster itself uses.
   fileprivate func clusterAddresses(
     namespace: String, readsNodes: Bool, onReadFailure: ConfigurationSources.ReadFailureHandler
-  ) async throws -> (nodeLabels: [[String: String]]?, OccupiedAddresses) {
+  ) async throws -> ClusterAddresses {
     async let states = readsNodes ? listHints(ConfigurationState.self, namespace: namespace) : []
     async let serviceCIDRs = listHints(ServiceCIDR.self, namespace: nil)
     async let apiServerSlices = listHints(
@@ -163,7 +164,7 @@ extension APIClient {
     let occupied = try await OccupiedAddresses(
       nodes ?? [], serviceCIDRs: serviceCIDRs, apiServerSlices: apiServerSlices,
       egressIPs: egressIPs, infrastructures: infrastructures, speakerStates: states)
-    return (nodes?.map(\.metadata.labels), occupied)
+    return ClusterAddresses(nodeLabels: nodes?.map(\.metadata.labels), occupied: occupied)
   }
 
   /// Lists objects that only refine warnings and predictions. Objects that cannot be read are omitted.

@@ -1,7 +1,6 @@
 package import ClusterConfiguration
 package import ControllerRuntime
 package import KubernetesAPI
-import KubernetesClient
 
 extension Store {
   /// The rejection of the kind and the undecodable objects, for reporting. A list that has not arrived is not included.

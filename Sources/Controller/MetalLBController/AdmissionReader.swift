@@ -95,7 +95,8 @@ struct AdmissionReader: Sendable {
       sources.bgpAdvertisements
     ) = try await announcing
     (sources.bgpPeers, sources.bfdProfiles, sources.communities) = try await peering
-    (sources.nodes, sources.occupiedAddresses) = await addresses
+    sources.nodes = await addresses.nodeLabels
+    sources.occupiedAddresses = await addresses.occupied
     return sources
   }
 
@@ -134,7 +135,7 @@ struct AdmissionReader: Sendable {
     return try await (peers, profiles ?? [], communities ?? [])
   }
 
-  private func clusterAddresses() async -> (nodeLabels: [[String: String]]?, OccupiedAddresses) {
+  private func clusterAddresses() async -> ClusterAddresses {
     async let states = cached(cluster.speakerStates)
     async let serviceCIDRs = cached(cluster.serviceCIDRs)
     async let apiServerSlices = cached(cluster.apiServerSlices)
@@ -145,7 +146,7 @@ struct AdmissionReader: Sendable {
       nodes ?? [], serviceCIDRs: serviceCIDRs ?? [], apiServerSlices: apiServerSlices ?? [],
       egressIPs: egressIPs ?? [], infrastructures: infrastructures ?? [],
       speakerStates: states ?? [])
-    return (nodes?.map(\.metadata.labels), occupied)
+    return ClusterAddresses(nodeLabels: nodes?.map(\.metadata.labels), occupied: occupied)
   }
 
   /// Reads a kind from the API server if the changed object can conflict with it, and otherwise from its informer.

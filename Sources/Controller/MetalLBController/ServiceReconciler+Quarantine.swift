@@ -1,7 +1,6 @@
 import ControllerRuntime
 import IPAllocation
 import KubernetesAPI
-import KubernetesClient
 import Logging
 import MetalLBAPI
 import NetworkAddresses

@@ -3,7 +3,6 @@ import ConfigurationWatch
 import ControllerRuntime
 import IPAllocation
 import KubernetesAPI
-import KubernetesClient
 import ServiceAssignment
 import Synchronization
 import Timekeeping

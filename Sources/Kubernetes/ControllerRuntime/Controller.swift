@@ -1,5 +1,4 @@
 internal import ErrorText
-internal import KubernetesClient
 internal import Logging
 internal import ServiceLifecycle
 

@@ -1,6 +1,5 @@
 internal import CompactCollections
 internal import KubernetesAPI
-internal import KubernetesClient
 
 /// A decoded watch event, which is the input of `WatchStateMachine`.
 enum DecodedWatchEvent<R: KubernetesResource>: Sendable, Equatable {

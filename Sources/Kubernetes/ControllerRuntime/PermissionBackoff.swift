@@ -1,5 +1,4 @@
 import KubernetesAPI
-internal import KubernetesClient
 package import Logging
 internal import Synchronization
 package import Timekeeping

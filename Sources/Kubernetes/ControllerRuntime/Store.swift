@@ -1,6 +1,5 @@
 package import CompactCollections
 package import KubernetesAPI
-internal import KubernetesClient
 internal import Synchronization
 
 /// A secondary index that looks up objects by the values that `keys` extracts from them.

@@ -1,6 +1,5 @@
 internal import CompactCollections
 internal import KubernetesAPI
-internal import KubernetesClient
 
 /// A store's objects and its secondary indexes, which map index values to object keys. Every mutation also updates the
 /// indexes.

@@ -1,5 +1,4 @@
 package import KubernetesAPI
-import KubernetesClient
 
 /// An object that needs the webhook server's CA in its `caBundle` fields, so that API servers trust the server.
 package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {

@@ -1,6 +1,5 @@
 import ControllerRuntime
 import KubernetesAPI
-import KubernetesClient
 import Logging
 import MetalLBAPI
 import OperatorPlanning

@@ -1,5 +1,4 @@
 import KubernetesAPI
-import KubernetesClient
 import MetalLBAPI
 
 extension Presence<MetalLB> {

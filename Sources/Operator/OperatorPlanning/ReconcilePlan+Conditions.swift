@@ -181,7 +181,7 @@ extension MetalLBConditions.Problem {
   /// Returns the problem to report if a reconcile fails.
   static func failure(_ error: any Error) -> Self {
     let reason = MetalLBReason.failedToSync
-    return Self(reason: reason, message: "\(reason.rawValue): \(error.decodingText)")
+    return Self(reason: reason, message: "\(reason.rawValue): \(error.codingText)")
   }
 }
 

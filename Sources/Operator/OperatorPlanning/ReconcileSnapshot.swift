@@ -102,7 +102,7 @@ package struct ReconcileSnapshot: Sendable {
       undecodableWorkloads[key] = try object.map {
         let encoded = try EncodedObject(parsing: $0.value.jsonBytes)
         return .undecodable(
-          UndecodableObject(encoded, kind: key.resource, reason: error.decodingText))
+          UndecodableObject(encoded, kind: key.resource, reason: error.codingText))
       }
     }
   }

@@ -2,7 +2,6 @@ import ClusterConfiguration
 import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
-import KubernetesClient
 import Logging
 import Timekeeping
 

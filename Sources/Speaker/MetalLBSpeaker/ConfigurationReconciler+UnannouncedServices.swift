@@ -3,7 +3,6 @@ import ClusterConfiguration
 import CompactCollections
 import ControllerRuntime
 import KubernetesAPI
-import KubernetesClient
 import Logging
 import MetalLBAPI
 import Timekeeping

@@ -4,7 +4,6 @@ import ConfigurationWatch
 import ControllerRuntime
 import CoreMetrics
 import KubernetesAPI
-import KubernetesClient
 import Logging
 import MetalLBAPI
 import Timekeeping

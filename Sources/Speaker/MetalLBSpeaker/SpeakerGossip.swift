@@ -2,7 +2,6 @@ import Announcement
 import ControllerRuntime
 import CoreMetrics
 import KubernetesAPI
-import KubernetesClient
 import Logging
 import Membership
 import MembershipTransport

@@ -1,6 +1,5 @@
 import ControllerRuntime
 import KubernetesAPI
-import KubernetesClient
 
 // A speaker that left out an undecodable Node or speaker Pod would take over the addresses that the speaker on that
 // node still announces. It therefore substitutes a stand-in with the parts that it can read.

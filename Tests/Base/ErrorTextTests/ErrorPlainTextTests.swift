@@ -1,3 +1,4 @@
+import CodingErrorText
 import ErrorText
 import Foundation
 import NIOCore
@@ -83,5 +84,14 @@ import Testing
     let text = try #require(error?.plainText)
     #expect(text == errorCase.expectedText)
     #expect(!text.contains(String(describing: type(of: try #require(error)))))
+  }
+
+  @Test func `Pure modules describe coding errors in the same words`() {
+    let context = EncodingError.Context(codingPath: [], debugDescription: "is too large")
+    let errors: [any Error] = [
+      EncodingError.invalidValue(0, context),
+      DecodingError.dataCorrupted(.init(codingPath: [], debugDescription: "is not a number")),
+    ]
+    #expect(errors.map(\.codingText) == errors.map(\.plainText))
   }
 }

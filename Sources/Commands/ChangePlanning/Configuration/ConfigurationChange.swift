@@ -46,7 +46,7 @@ extension JSONValue {
     do {
       decoded = try decode(type)
     } catch {
-      throw .invalidSchema(kind: R.resource.kind, name: name, reason: error.decodingText)
+      throw .invalidSchema(kind: R.resource.kind, name: name, reason: error.codingText)
     }
     guard R.resource.isNamespaced else { return decoded }
     if let specified = decoded.metadata.namespace, specified != namespace {

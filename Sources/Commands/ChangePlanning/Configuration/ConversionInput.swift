@@ -95,7 +95,7 @@ package struct ConversionInput: Sendable {
       return try object.decode(R.self)
     } catch {
       let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
-      throw .invalid(["\(R.resource.kind) \(name): \(error.decodingText)"])
+      throw .invalid(["\(R.resource.kind) \(name): \(error.codingText)"])
     }
   }
 

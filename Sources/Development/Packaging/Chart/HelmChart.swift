@@ -62,11 +62,11 @@ package enum HelmChart {
   }
 
   /// Returns the handwritten templates in `Templates/`, with each placeholder replaced by its value.
-  private static func templates(substituting values: [String: String]) throws -> [OperatorBundle
-    .File]
-  {
-    let directory = URL(filePath: #filePath).deletingLastPathComponent().appending(
-      path: "Templates")
+  private static func templates(
+    substituting values: [String: String]
+  ) throws -> [OperatorBundle.File] {
+    let sources = URL(filePath: #filePath).deletingLastPathComponent()
+    let directory = sources.appending(path: "Templates")
     return try FileManager.default.contentsOfDirectory(atPath: directory.path).map { name in
       let template = try String(contentsOf: directory.appending(path: name), encoding: .utf8)
       let text = values.reduce(template) { $0.replacing($1.key, with: $1.value) }

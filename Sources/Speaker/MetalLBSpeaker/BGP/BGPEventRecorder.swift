@@ -3,7 +3,6 @@ import BGP
 import ClusterConfiguration
 import ControllerRuntime
 import KubernetesAPI
-import KubernetesClient
 import MetalLBAPI
 import NetworkAddresses
 

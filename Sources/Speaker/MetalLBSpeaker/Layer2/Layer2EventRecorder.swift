@@ -2,7 +2,6 @@ import Announcement
 import ControllerRuntime
 import CoreMetrics
 import KubernetesAPI
-import KubernetesClient
 import Layer2
 import Layer2Transport
 import Logging
