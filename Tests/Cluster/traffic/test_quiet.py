@@ -298,6 +298,11 @@ def resource_usage(lab):
     return usage
 
 
+def wait_for_descriptors(lab, process, limit):
+    """Concurrent requests leave idle connections to the API server, which close after a minute. A leak stays."""
+    wait_until(lambda: resource_usage(lab)[process][1] <= limit, f"{process} has at most {limit} descriptors", 75, interval=1)
+
+
 @pytest.mark.timeout(0)
 @pytest.mark.parametrize(
     "networks",
@@ -327,8 +332,9 @@ def test_random_events(lab, cluster, seconds, request):
     assert samples[0].keys() == samples[-1].keys(), "a process exited"
     for process in samples[0]:
         memory, descriptors, threads = zip(*(sample[process] for sample in samples))
-        for values, tolerance in (memory, max(memory[0] / 10, 2000)), (descriptors, 5), (threads, 2):
+        for values, tolerance in (memory, max(memory[0] / 10, 2000)), (threads, 2):
             assert min(values[-2:]) <= max(values[:2]) + tolerance, f"{process} leaks"
+        wait_for_descriptors(lab, process, max(descriptors[:2]) + 5)
 
 
 @pytest.mark.timeout(0)
