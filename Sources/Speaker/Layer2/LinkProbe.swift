@@ -64,6 +64,8 @@ package struct LinkProbe: Sendable {
   package static let replyTimeout = Duration.milliseconds(500)
   package static let retransmissionInterval = Duration.milliseconds(300)
   private static let maximumSYNCount = 2
+  /// The upper dynamic ports (RFC 6335 §6), because the kernel's ephemeral range ends at 60999.
+  package static let sourcePorts: ClosedRange<UInt16> = 61_000...65_535
 
   package let addresses: [IPAddress]
   package let links: [Link]
@@ -103,14 +105,16 @@ package struct LinkProbe: Sendable {
   /// Creates a link probe.
   ///
   /// - Parameters:
+  ///   - sourcePort: One of ``sourcePorts`` that no recent link probe has used. A SYN that a node did not translate
+  ///     leaves a conntrack entry for two minutes, and a later SYN from the same port would bypass the service proxy.
   ///   - links: The links on which to send requests. There must be at least one.
   ///   - knownHosts: The known host of each address. For such an address, only the last request goes to all hosts.
   ///   - stopsAtFirstReply: Whether to finish early, once each address has one reply.
   ///   - destination: The address for which to send the SYNs, if it differs from the resolved address. This tests
   ///     whether a certain node serves the address.
-  ///   - generator: Chooses the source port and the sequence number.
+  ///   - generator: Chooses the sequence number.
   package init(
-    _ addresses: [IPAddress], ports: [UInt16], on links: [Link],
+    _ addresses: [IPAddress], ports: [UInt16], from sourcePort: UInt16, on links: [Link],
     knownHosts: [IPAddress: MACAddress] = [:], stopsAtFirstReply: Bool = false,
     destination: IPAddress? = nil,
     now: ContinuousClock.Instant,
@@ -121,8 +125,7 @@ package struct LinkProbe: Sendable {
     self.knownHosts = knownHosts
     self.stopsAtFirstReply = stopsAtFirstReply
     self.links = links
-    // Use the upper dynamic ports (RFC 6335 §6), because the kernel's ephemeral range ends at 60999.
-    sourcePort = UInt16.random(in: 61_000...65_535, using: &generator)
+    self.sourcePort = sourcePort
     initialSequenceNumber = UInt32.random(in: .min ... .max, using: &generator)
     startTime = now
     lastRequestTime = now

@@ -39,12 +39,14 @@ extension Layer2EventLoop {
       continuation.resume(returning: LinkProbeResult())
       return
     }
+    let ports = LinkProbe.sourcePorts
+    linkProbePort = linkProbePort == ports.upperBound ? ports.lowerBound : linkProbePort + 1
     var generator = SystemRandomNumberGenerator()
     let running = ActiveLinkProbe(
       LinkProbe(
-        request.addresses, ports: request.ports, on: links, knownHosts: request.knownMACAddresses,
-        stopsAtFirstReply: request.stopsAtFirstReply, destination: request.destination, now: now,
-        using: &generator), continuation)
+        request.addresses, ports: request.ports, from: linkProbePort, on: links,
+        knownHosts: request.knownMACAddresses, stopsAtFirstReply: request.stopsAtFirstReply,
+        destination: request.destination, now: now, using: &generator), continuation)
     if !request.ports.isEmpty {
       for link in links {
         for family in Set((request.destination.map { [$0] } ?? request.addresses).map(\.family))

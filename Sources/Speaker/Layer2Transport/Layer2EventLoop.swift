@@ -25,6 +25,8 @@ final class Layer2EventLoop {
   private var sockets: [SocketKey: SocketBox] = [:]
   /// The link probes in progress.
   var activeLinkProbes: [ActiveLinkProbe] = []
+  /// The source port of the latest link probe. It starts at random, to avoid the ports of the previous process.
+  var linkProbePort = UInt16.random(in: LinkProbe.sourcePorts)
   private var metrics: Layer2Metrics
   private var nextResynchronization = ContinuousClock.now
   private var nextNeighborTableRead = ContinuousClock.now

@@ -14,7 +14,7 @@ import Testing
   private func makeLinkProbe(ports: [UInt16] = [80]) -> LinkProbe {
     var generator = SeededGenerator(seed: 7)
     return LinkProbe(
-      [targetAddress], ports: ports,
+      [targetAddress], ports: ports, from: 61_000,
       on: [
         .init(
           interface: ResponderInterface(index: 2, name: "eth0", macAddress: localMAC),
@@ -62,7 +62,8 @@ import Testing
     var generator = SeededGenerator(seed: 7)
     let service = try #require(IPAddress("192.0.2.200"))
     var direct = LinkProbe(
-      [targetAddress], ports: [80], on: makeLinkProbe().links, stopsAtFirstReply: true,
+      [targetAddress], ports: [80], from: 61_000, on: makeLinkProbe().links,
+      stopsAtFirstReply: true,
       destination: service, now: start, using: &generator)
     _ = direct.takeFrames(now: start)
     let reply = arpReply(from: ownerMAC)
@@ -98,7 +99,7 @@ import Testing
     let link = LinkProbe.Link(
       interface: ResponderInterface(index: 2, name: "eth0", macAddress: localMAC))
     var linkProbe = LinkProbe(
-      [targetAddress], ports: [], on: [link], knownHosts: [targetAddress: ownerMAC],
+      [targetAddress], ports: [], from: 61_000, on: [link], knownHosts: [targetAddress: ownerMAC],
       stopsAtFirstReply: true,
       now: start,
       using: &generator)

@@ -69,6 +69,32 @@ struct LinkProbeNamespaceTests {
     }
   }
 
+  /// An entry that was created without the service proxy's rules would make a later probe bypass them.
+  @Test func `No link probe reuses the conntrack entry of an earlier one`() async throws {
+    try await Layer2Link.with { link in
+      let address = try address("10.98.0.150")
+      try await link.node.ip("addr", "add", "\(address)/24", "dev", "eth0")
+      // Only the first packet of an entry passes a NAT chain. The entries stay, because conntrack sees no reply.
+      try await link.node.run(
+        "nft",
+        """
+        table ip probes {
+          chain requests { type nat hook prerouting priority dstnat; ct state new tcp dport 9 counter; }
+          chain replies { type filter hook output priority raw; notrack; }
+        }
+        """)
+      try await withProber(link) { prober in
+        var request = LinkProbeRequest(addresses: [address], ports: [9], interfaces: .named(["c0"]))
+        request.stopsAtFirstReply = true
+        // With random source ports, about seven of these probes would reuse one.
+        var count = 0
+        while count < 250 { count += await prober.probeLinks(request).connections.count }
+        let rules = try await link.node.run("nft", "list", "chain", "ip", "probes", "requests")
+        #expect(rules.contains("packets \(count) "))
+      }
+    }
+  }
+
   @Test func `A link probe does not wait for unanswered probes`() async throws {
     try await Layer2Link.with { link in
       let (owned, unowned) = (try address("10.98.0.150"), try address("10.98.0.151"))

@@ -51,7 +51,7 @@ private struct Layer2Harness {
       } ?? [])
     var generator = SeededGenerator(seed: 1)
     probe = LinkProbe(
-      Self.addresses, ports: [80],
+      Self.addresses, ports: [80], from: 61_000,
       on: [LinkProbe.Link(interface: interface, addresses: interface.ipv4Addresses)], now: now,
       using: &generator)
     responder.update(interface, now: now)
