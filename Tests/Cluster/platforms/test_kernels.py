@@ -94,7 +94,10 @@ def test_request_on_a_vlan_gets_no_reply_on_its_parent(guest):
     untagged = guest.expose(PLAIN)
     wait_until_served(tagged + untagged)
     assert "Sent 1 " in attempt(["arping", "-c", 1, "-w", 1, "-I", VLAN.switch, untagged[0]]).stdout
-    assert "No response" in attempt(["ndisc6", "-1", "-r", 1, "-w", 100, untagged[1], VLAN.switch], env={"LC_ALL": "C"}).stdout
+    # ndisc6 would take a gratuitous advertisement on the parent's network for a response.
+    with filtering(None, "input", f"iifname {PLAIN.switch} icmpv6 type nd-neighbor-advert drop"):
+        solicitation = attempt(["ndisc6", "-1", "-r", 1, "-w", 100, untagged[1], VLAN.switch], env={"LC_ALL": "C"})
+    assert "No response" in solicitation.stdout
     # The speaker handles the frames of a socket in order, so it has handled these requests once it has replied to later ones.
     wait_until_served(untagged + tagged)
     assert guest.untagged_replies == []
