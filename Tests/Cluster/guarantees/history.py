@@ -18,6 +18,7 @@ ADDRESSES = "metallb.io/loadBalancerIPs"
 POOL = "metallb.io/address-pool"
 SHARING_KEY = "metallb.io/allow-shared-ip"
 ALLOCATED_FROM = "metallb.io/ip-allocated-from-pool"
+LAST_ADDRESSES = "metallb.io/last-addresses"
 # A change of the pools counts as lasting after this time. It is less than the grace period, because changes are recorded with a delay.
 LASTING_SECONDS = 7
 # How long a write that a lasting change has caused may still arrive after that change was reverted.
@@ -93,6 +94,8 @@ class Service:
         self.request = self.requested_address, self.requested_pool, self.labels
         self.sharing = annotations.get(SHARING_KEY), value["spec"]["ports"][0]["port"]
         self.addresses = [parse(entry["ip"]) for entry in value.get("status", {}).get("loadBalancer", {}).get("ingress", [])]
+        self.recorded_pool = annotations.get(ALLOCATED_FROM)
+        self.recorded_addresses = annotations.get(LAST_ADDRESSES, "").partition("=")[2].split(",")
 
     def __str__(self):
         details = f"load balancer: {self.is_load_balancer}, request: {self.request}, sharing: {self.sharing}"
@@ -100,6 +103,12 @@ class Service:
 
     def can_share(self, other):
         return self.sharing[0] is not None and self.sharing[0] == other.sharing[0] and self.sharing[1] != other.sharing[1]
+
+    def has_current_record(self, pools):
+        """Whether a backup would restore the addresses. After a server error, the annotations lag behind the status."""
+        pool = pools.get(self.recorded_pool)
+        is_in_pool = pool is not None and all(map(pool.contains, self.addresses))
+        return is_in_pool and set(self.recorded_addresses) == set(map(str, self.addresses))
 
     def may_have(self, addresses, pools):
         if self.requested_address and addresses != [self.requested_address]:
@@ -109,12 +118,14 @@ class Service:
 
 
 def unsettled_services(services, pools):
-    """Describes the Services that have an invalid address, or that have no address although one is free."""
+    """Describes the Services that have an invalid address or outdated annotations, or that have no address although one is free."""
     assigned = {address for service in services for address in service.addresses}
     for service in services:
         if service.addresses:
             if not service.may_have(service.addresses, pools):
                 yield f"{service} has an invalid address"
+            if not service.has_current_record(pools):
+                yield f"{service} has outdated annotations"
             for other in services:
                 if other.name > service.name and set(other.addresses) & set(service.addresses) and not service.can_share(other):
                     yield f"{service} has the same address as {other}"
