@@ -17,7 +17,7 @@ from harness.faults import paused
 from harness.speakers import POOL, SmallCluster, SpeakerNetwork
 from harness.waiting import wait_until
 
-CALLGRIND = "valgrind --tool=callgrind --fair-sched=yes --separate-threads=yes --demangle=no --compress-strings=no"
+CALLGRIND = "valgrind --tool=callgrind --fair-sched=yes --demangle=no --compress-strings=no"
 # The start routine of every NetworkThread, which includes the threads for BFD, gossip and layer 2.
 TIME_CRITICAL_ENTRY = "run_thread"
 IPV6_ADDRESS = "2001:db8::100"
@@ -46,12 +46,11 @@ def cause_failures(cluster, binary):
     cluster.network.start_speaker(binary, 3)
 
 
-def profile(plane, binary):
-    """Returns the names of the functions that each thread has run."""
+def run_speaker(plane, binary, options):
     network = SpeakerNetwork(plane)
     network.create_nodes([1, 2, 3])
     with SmallCluster(network, binary, bfd_interval=300) as cluster:
-        with network.start_speaker(binary, 1, wrapper=CALLGRIND.split()) as speaker:
+        with network.start_speaker(binary, 1, wrapper=[*CALLGRIND.split(), *options]) as speaker:
             cluster.wait_for_speaker(speaker, timeout=300)
             wait_until(lambda: network.probe(1, "/readyz", timeout=30), "the speaker is ready", tolerating=CommandError)
             cluster.exercise(timeout=60)
@@ -62,18 +61,24 @@ def profile(plane, binary):
             cluster.wait_for_speaker(speaker)
             time.sleep(60)  # Periodic work runs at least once a minute.
             speaker.require_running()
-    # Callgrind names a function without a symbol by its address, and marks recursive calls with an apostrophe.
-    return [set(re.findall(r"^fn=([^\d(][^'\n]*)", file.read_text(), re.M)) for file in plane.directory.glob("callgrind.out.*")]
 
 
-def main():
+def profile(*options):
+    """Returns the names of the functions that Callgrind has recorded with these options."""
     with start_control_plane(POOL) as plane:
         binary = plane.directory / "metallb"
         run(["llvm-objcopy", "--strip-debug", sys.argv[1], binary])
-        threads = profile(plane, binary)
-    time_critical = set().union(*(functions for functions in threads if TIME_CRITICAL_ENTRY in functions))
+        run_speaker(plane, binary, options)
+        [output] = plane.directory.glob("callgrind.out.*")
+        # Callgrind names a function without a symbol by its address, and marks recursive calls with an apostrophe.
+        return set(re.findall(r"^fn=([^\d(][^'\n]*)", output.read_text(), re.M))
+
+
+def main():
+    # One run with a profile for each thread would not do: Valgrind merges threads that run one after another.
+    time_critical = profile(f"--toggle-collect={TIME_CRITICAL_ENTRY}")
     assert time_critical, f"no thread has run {TIME_CRITICAL_ENTRY}"
-    order = [*sorted(time_critical), "locked_code_end", *sorted(set().union(*threads) - time_critical)]
+    order = [*sorted(time_critical), "locked_code_end", *sorted(profile() - time_critical)]
     (ROOT / "hack/lib/function-order.gz").write_bytes(gzip.compress("\n".join(order).encode() + b"\n", mtime=0))
     print(f"The speaker has run {len(order)} functions, {len(time_critical)} of them on time-critical threads.")
 
