@@ -219,6 +219,18 @@ package struct Allocator: Sendable {
     }
   }
 
+  /// Returns whether a Service without a claim would get its retained or preferred addresses, and then need no others.
+  package func needsOnlyPreferredAddresses(for request: ServiceRequest) -> Bool {
+    guard canAllocatePreferredAddresses(for: request),
+      let placement = try? chooseAddresses(for: request)
+    else { return false }
+    let preferred = retentions[request.service]?.addresses ?? request.preferredAddresses
+    let chosen = table.addresses(at: placement)
+    let hasRequestedCount =
+      Set(chosen.map(\.family)).count * request.addressesPerFamily == chosen.count
+    return hasRequestedCount && chosen.allSatisfy(preferred.contains)
+  }
+
   package mutating func clearDisplacedRetentions(for service: ServiceKey) {
     displacedRetentions[service] = nil
   }

@@ -16,8 +16,9 @@ extension ServiceConvergence {
 
   /// Returns the reason why a Service has to wait before it gets addresses other than its previous ones, if any.
   ///
-  /// Backup tools restore pools and Services one at a time. The Service's pool may still be missing. Or a newcomer has
-  /// taken its address, and the next free address is probably the previous address of a Service that is restored later.
+  /// Backup tools restore pools and Services one at a time. The Service's pool may still be missing. Or it needs
+  /// another address, because it lacked one or a newcomer has taken it. The next free address is then probably the previous
+  /// address of a Service that is restored later.
   /// A Service waits only if it is not being announced: either it has no status, or all pools were deleted.
   mutating func waitForRestore(
     _ families: FamilyRequirement, _ context: inout DecisionContext
@@ -38,7 +39,7 @@ extension ServiceConvergence {
     {
       failure = pool.map { .waitingForPool($0) } ?? .waitingForRestore
     } else if isRestored, intent.externalAddresses.isEmpty,
-      !allocator.canAllocatePreferredAddresses(for: intent.allocatorRequest(families))
+      !allocator.needsOnlyPreferredAddresses(for: intent.allocatorRequest(families))
     {
       failure = .waitingForRestore
     } else {

@@ -193,19 +193,33 @@ package struct ServiceConvergence: Sendable {
     _ = allocateSpecificAddresses(pending)
   }
 
-  /// Allocates explicitly requested addresses first, and then any previous addresses that are still available.
+  /// Allocates explicitly requested addresses first, and then any previous addresses that are still available. A Service
+  /// that also needs other addresses comes last, or waits if it takes part in a restore.
   /// - Parameter requests: The requests of Services without a claim, oldest first.
   /// - Returns: The Services that received addresses.
   private mutating func allocateSpecificAddresses(_ requests: [ServiceRequest]) -> [ServiceKey] {
     var allocated: [ServiceKey] = []
-    for isExplicit in [true, false] {
-      for request in requests where request.requestedAddresses.isEmpty != isExplicit {
-        moveReplacements(awayFrom: request)
-        guard allocator.allocateSpecificAddresses(request) != nil else { continue }
-        recordAllocation(for: request.service)
-        allocated.append(request.service)
+    func allocate(_ request: ServiceRequest) {
+      guard allocator.allocateSpecificAddresses(request) != nil else { return }
+      recordAllocation(for: request.service)
+      allocated.append(request.service)
+    }
+    for request in requests where !request.requestedAddresses.isEmpty {
+      moveReplacements(awayFrom: request)
+      allocate(request)
+    }
+    var needingMore: [ServiceRequest] = []
+    for request in requests where request.requestedAddresses.isEmpty {
+      moveReplacements(awayFrom: request)
+      let record = records[request.service]
+      let isInRestore = record?.waitingSince != nil || record?.wasWithoutPools == true
+      if allocator.needsOnlyPreferredAddresses(for: request) {
+        allocate(request)
+      } else if !isInRestore {
+        needingMore.append(request)
       }
     }
+    needingMore.forEach(allocate)
     return allocated
   }
 

@@ -117,7 +117,7 @@ extension ServiceDecision.Failure: CustomStringConvertible {
     case .waitingForRestore:
       (
         .allocationFailed, .addressHeld,
-        "the Service's previous addresses are not available; waiting briefly so that other restored Services get their previous addresses first"
+        "the Service needs an address that it did not have before; waiting briefly so that other restored Services get their previous addresses first"
       )
     case .addressExpiring(let error):
       (

@@ -238,6 +238,36 @@ extension ServiceConvergence {
     #expect(zip(backup, restored).count { $0.ingressIPs != $1.ingressIPs } == 1)
   }
 
+  /// Both kinds of Service can have fewer addresses than they ask for.
+  @Test(arguments: [false, true], ["pools", "controller", "neither"])
+  func `A restored Service that lacked an address does not take that of another one`(
+    hasAddressCount: Bool, last: String
+  ) {
+    let previous = hasAddressCount ? "203.0.113.3" : "2001:db8::3"
+    var partial =
+      hasAddressCount
+      ? service(addresses: [previous], pool: "gold", annotations: ["metallb.io/addresses": "2"])
+      : dualStackService(addresses: [previous], pool: "gold")
+    partial.status = nil
+    var later = restoredService("later", "203.0.113.1", created: 1)
+    let both = pool("gold", ["203.0.113.1-203.0.113.3", "2001:db8::3"])
+    var convergence = ServiceConvergence(both)
+    convergence.now = Timestamp(seconds: 100)
+    if last == "controller" { convergence.adopt([partial, later]) }
+    if last == "pools" {
+      convergence.configure([])
+      partial = convergence.settle(partial).service
+      convergence.configure([both])
+      convergence.adopt([partial])
+    }
+    partial = convergence.settle(partial).service
+    convergence.now = Timestamp(seconds: 105)
+    later = convergence.settle(later).service
+    convergence.now = Timestamp(seconds: 115)
+    #expect(later.ingressIPs == ["203.0.113.1"])
+    #expect(convergence.settledAddresses(of: partial) == [previous, "203.0.113.2"])
+  }
+
   @Test func `A pool that replaces another one also serves requests for the old name`() {
     var convergence = ServiceConvergence(gold)
     let web = convergence.settle(service(annotations: ["metallb.io/address-pool": "gold"])).service
