@@ -86,6 +86,8 @@ final class ServiceReconciler: Reconciler {
     var bgpPoolNames: Set<String> = []
     /// The Services that are left alone until the informer's readability changes.
     var unreadableServices: Set<NamespacedName> = []
+    /// The Services that have changed or were due for a decision since the watch was lost, or `nil` while it runs.
+    var servicesAwaitingList: Set<NamespacedName>?
     var retentionRecord = RetentionRecordState.unread
 
     /// Returns whether the new addresses of a Service must not be written, because they may be retained for another one.
@@ -121,10 +123,7 @@ final class ServiceReconciler: Reconciler {
     informers.services.skipOwnWrites(
       lastWrite: { [weak self] name in self?.state.withLock { $0.pendingWrites.lastWrite(of: name) }
       },
-      hasBacklog: isBusy,
-      willRelist: { [weak self] in
-        _ = self?.state.withLock { $0.pendingWrites.discardCompletedWrites() }
-      })
+      hasBacklog: isBusy)
   }
 
   var watches: [Watch<Key>] {
@@ -140,6 +139,7 @@ final class ServiceReconciler: Reconciler {
       .handling(informers.services) { [weak self] in self?.handleChange($0) },
       Watch { [weak self, informers] _ in
         informers.services.onReadabilityChange { [weak self] in self?.handleServiceReadability() }
+        informers.services.onListEvent { [weak self] in self?.handleListEvent($0) }
       },
       .handling(informers.layer2Statuses, waitsForSync: false) { [weak self] in
         self?.handleLayer2Status($0.new)
@@ -168,11 +168,43 @@ final class ServiceReconciler: Reconciler {
         "a pool change makes the addresses of Services invalid",
         metadata: ["count": "\(lostClaims.count)"])
     }
-    let order = unsettled.map {
+    queueOldestFirst(unsettled)
+    allocationChanges.send(())
+  }
+
+  private func queueOldestFirst(_ services: [Service]) {
+    let order = services.map {
       (created: $0.metadata.creationTimestamp?.microseconds ?? .max, name: $0.namespacedName)
     }.sorted { $0 < $1 }
     for (_, name) in order { queue.add(.service(name)) }
-    allocationChanges.send(())
+  }
+
+  /// Suspends decisions while the watch is lost. If etcd has been restored, an address that seems free can be in use.
+  private func handleListEvent(_ event: ListEvent) {
+    switch event {
+    case .watchLost: state.withLock { $0.servicesAwaitingList = [] }
+    case .listed:
+      let (awaiting, outdated) = state.withLock { readoptServices(in: &$0) }
+      queueOldestFirst(outdated)
+      for name in awaiting { queue.add(.service(name), priority: Self.userChangePriority) }
+    }
+  }
+
+  /// Makes the allocator agree with a new list of Services.
+  /// - Returns: The Services that waited for the list, and those that were adopted again. Both need a decision.
+  private func readoptServices(in state: inout State) -> (Set<NamespacedName>, [Service]) {
+    guard var awaiting = state.servicesAwaitingList.take(), state.convergence.isConfigured else {
+      return ([], [])
+    }
+    awaiting.formUnion(state.pendingWrites.discardCompletedWrites().map(\.namespacedName))
+    state.convergence.now = time.wallClock
+    for name in awaiting { _ = serviceOrForget(name, in: &state) }
+    let outdated: [Service] = services.snapshot().partial.values.filter {
+      awaiting.contains($0.namespacedName)
+        || !state.convergence.isSettled(ServiceKey($0.namespacedName))
+    }
+    state.convergence.readopt(outdated)
+    return (awaiting, outdated)
   }
 
   /// Queues a changed Service. Changes are ignored until the first configuration arrives, because applying that
@@ -182,6 +214,7 @@ final class ServiceReconciler: Reconciler {
       guard state.convergence.isConfigured else { return false }
       // The API server itself clears the status when the type changes. The next decision may not see this version.
       if change.new?.spec?.type != .loadBalancer { state.contentionTracker.forget(change.key) }
+      state.servicesAwaitingList?.insert(change.key)
       return state.pendingWrites.observe(change.key, change.new)
     }
     if needsReconcile { queue.add(.service(change.key), priority: Self.userChangePriority) }
@@ -287,10 +320,12 @@ final class ServiceReconciler: Reconciler {
   }
 
   private func reconcile(_ name: NamespacedName) async throws -> ReconcileResult {
-    var isWaiting = false
-    defer { metrics.record(name, isWaiting: isWaiting) }
+    var isWaiting: Bool? = false
+    defer { if let isWaiting { metrics.record(name, isWaiting: isWaiting) } }
     guard let (service, decision) = state.withLock({ decide(name, in: &$0) }) else {
-      isWaiting = state.withLock { $0.awaitsRetentions(ServiceKey(name)) }
+      isWaiting = state.withLock {
+        $0.servicesAwaitingList == nil ? $0.awaitsRetentions(ServiceKey(name)) : nil
+      }
       return .done
     }
     let needsAddress = decision.outcome != .ignored && decision.outcome != .released
@@ -332,25 +367,12 @@ final class ServiceReconciler: Reconciler {
   private func decide(_ name: NamespacedName, in state: inout State) -> (Service, ServiceDecision)?
   {
     let key = ServiceKey(name)
+    guard state.servicesAwaitingList == nil else {
+      state.servicesAwaitingList?.insert(name)
+      return nil
+    }
     state.convergence.now = time.wallClock
-    let presence = services.lookup(name)
-    if state.awaitsRetentions(key), presence.ifPresent?.spec?.type != .loadBalancer {
-      state.convergence.withdrawClaim(of: key)
-    }
-    let stored: Service
-    switch presence {
-    case .present(let service):
-      guard !state.unreadableServices.contains(name) else { return nil }
-      stored = service
-    case .absent:
-      state.convergence.forget(key)
-      state.pendingWrites.recordFailedWrite(of: name)
-      return nil
-    case .unknown:
-      state.unreadableServices.insert(name)
-      return nil
-    }
-    let service = state.latestVersion(of: stored)
+    guard let service = serviceOrForget(name, in: &state) else { return nil }
     let decision = state.convergence.converge(service)
     if state.awaitsRetentions(key) {
       reportWaitForRetentions(on: service)
@@ -364,6 +386,26 @@ final class ServiceReconciler: Reconciler {
       state.recentAssignments.recordAssignment(new, to: key, now: time.now)
     }
     return (service, decision)
+  }
+
+  /// Returns the latest version of a Service, or `nil` if it is unreadable or deleted. Forgets a deleted Service.
+  private func serviceOrForget(_ name: NamespacedName, in state: inout State) -> Service? {
+    let key = ServiceKey(name)
+    let presence = services.lookup(name)
+    if state.awaitsRetentions(key), presence.ifPresent?.spec?.type != .loadBalancer {
+      state.convergence.withdrawClaim(of: key)
+    }
+    switch presence {
+    case .present(let service):
+      return state.unreadableServices.contains(name) ? nil : state.latestVersion(of: service)
+    case .absent:
+      state.convergence.forget(key)
+      state.pendingWrites.recordFailedWrite(of: name)
+      return nil
+    case .unknown:
+      state.unreadableServices.insert(name)
+      return nil
+    }
   }
 
   func scheduleContentionCheck() {

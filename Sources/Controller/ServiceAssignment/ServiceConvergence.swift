@@ -196,6 +196,26 @@ package struct ServiceConvergence: Sendable {
     _ = allocateSpecificAddresses(pending)
   }
 
+  /// Adopts Services from a list that may be older than their claims, as after a restore of etcd. Their statuses take
+  /// precedence over their claims.
+  ///
+  /// Pass the Services that have changed or are unsettled, after a call to ``forget(_:)`` for each deleted one.
+  package mutating func readopt(_ services: some Collection<Service>) {
+    let listed = Set(services.flatMap(\.ingressIPs).compactMap { IPAddress($0) })
+    for service in services {
+      let key = ServiceKey(service.namespacedName)
+      let claimed = allocator.assignment(of: key)?.addresses ?? []
+      // If several sharers have changed their terms, only their claims show which of them caused a conflict.
+      let showsEarlierTerms =
+        ServiceStatusView.hasChangedSharing(service)
+        && statusView(of: service).addresses == .held(claimed)
+      guard claimed.contains(where: listed.contains), !showsEarlierTerms else { continue }
+      allocator.release(key)
+      withholdListedAddresses(of: key)
+    }
+    adopt(services)
+  }
+
   /// Allocates explicitly requested addresses first, and then any previous addresses that are still available.
   ///
   /// A Service that needs more than its previous addresses could take those of another Service. It is therefore served

@@ -14,11 +14,10 @@ package import Timekeeping
 package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package typealias Handler = @Sendable (Change<R>) -> Void
 
-  /// The callbacks that identify this process's writes. See ``skipOwnWrites(lastWrite:hasBacklog:willRelist:)``.
+  /// The callbacks that identify this process's writes. See ``skipOwnWrites(lastWrite:hasBacklog:)``.
   struct OwnWriteCallbacks: Sendable {
     var lastWrite: @Sendable (NamespacedName) -> R?
     var hasBacklog: @Sendable () -> Bool
-    var willRelist: @Sendable () -> Void
   }
 
   package let store: Store<R>
@@ -37,6 +36,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   private struct State {
     var handlers: [Handler] = []
     var readabilityHandlers: [@Sendable () -> Void] = []
+    var listHandlers: [@Sendable (ListEvent) -> Void] = []
     var ownWrites: OwnWriteCallbacks?
     var filter: InformerFilter?
     /// The length of the shortest filter that the API server or a proxy rejected. Filters of this length or longer
@@ -101,6 +101,12 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     state.withLock { $0.readabilityHandlers.append(handler) }
   }
 
+  /// Adds a handler for breaks in the history of the store. After a restore of etcd, a list can undo changes that the
+  /// informer has delivered, and it never delivers this process's earlier writes.
+  package func onListEvent(_ handler: @escaping @Sendable (ListEvent) -> Void) {
+    state.withLock { $0.listHandlers.append(handler) }
+  }
+
   /// Skips decoding watch events for versions that this process wrote or has since overwritten. Call this before
   /// ``run()``.
   ///
@@ -109,16 +115,12 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   ///     version.
   ///   - hasBacklog: Returns whether this process has a backlog of writes. While it does, events are read in batches,
   ///     which delays them by up to 0.1 s.
-  ///   - willRelist: Called before a list replaces the contents of the store. After a restore of etcd, the informer never
-  ///     delivers the earlier writes, so the caller must stop waiting for them.
   package func skipOwnWrites(
     lastWrite: @escaping @Sendable (NamespacedName) -> R?,
-    hasBacklog: @escaping @Sendable () -> Bool,
-    willRelist: @escaping @Sendable () -> Void = {}
+    hasBacklog: @escaping @Sendable () -> Bool
   ) {
     state.withLock {
-      $0.ownWrites = OwnWriteCallbacks(
-        lastWrite: lastWrite, hasBacklog: hasBacklog, willRelist: willRelist)
+      $0.ownWrites = OwnWriteCallbacks(lastWrite: lastWrite, hasBacklog: hasBacklog)
     }
   }
 
@@ -242,6 +244,8 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
       logChange(from: previous, to: availability)
       if isOptional || availability == .listed { syncLatch.open() }
       for handler in state.withLock({ $0.readabilityHandlers }) { handler() }
+    case .list(let event):
+      for handler in state.withLock({ $0.listHandlers }) { handler(event) }
     }
   }
 
@@ -260,6 +264,14 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
         "cannot read the resource type; retrying periodically", metadata: ["error": "\(error)"])
     }
   }
+}
+
+/// The start or the end of a break in the history of an informer's store.
+package enum ListEvent: Sendable {
+  /// The watch cannot be resumed. The store keeps its objects until the next list.
+  case watchLost
+  /// A list has replaced the contents of the store, and the handlers have received the differences.
+  case listed
 }
 
 /// An ``Informer`` of any kind.

@@ -43,6 +43,7 @@ actor Reflector<R: KubernetesResource> {
     case changed(Change<R>)
     /// The availability of the kind or the set of undecodable objects has changed.
     case readabilityChanged(previous: Availability)
+    case list(ListEvent)
   }
 
   /// The pause between batches of watch events while this process has a backlog of writes.
@@ -139,7 +140,10 @@ actor Reflector<R: KubernetesResource> {
 
   private func step(_ event: WatchStateMachine<R>.Event) -> [Action] {
     lastActivity = time.now
-    return stateMachine.step(event, now: lastActivity, using: &generator)
+    let couldResume = stateMachine.resourceVersion != nil
+    let actions = stateMachine.step(event, now: lastActivity, using: &generator)
+    if couldResume, stateMachine.resourceVersion == nil { notify(.list(.watchLost)) }
+    return actions
   }
 
   /// Performs the synchronous actions, such as store updates. Returns the request or wait to run next, or
@@ -150,8 +154,8 @@ actor Reflector<R: KubernetesResource> {
     for action in actions {
       switch action {
       case .replace(let snapshot):
-        ownWrites?.willRelist()
         updateStore { $0.replace(snapshot) }
+        notify(.list(.listed))
         logger.debug("listed", metadata: ["objects": "\(snapshot.objects.count)"])
         (hasListed, acceptsGzip) = (true, policy.isCompressed)
       case .upsert(let object): updateStore { $0.upsert(object).map { [$0] } ?? [] }

@@ -156,14 +156,15 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     cache.informer.skipOwnWrites(
       lastWrite: { [self] name in state.withLock { $0.pendingWrites.lastWrite(of: name) } },
       // Never pause this watch. HTTP/2 keeps receiving, and each unread event would retain a whole receive buffer.
-      hasBacklog: { false },
-      willRelist: { [self] in
-        let written = state.withLock { $0.pendingWrites.discardCompletedWrites() }
-        // The delay lets the watch deliver a write that is newer than the list.
-        for subject in written.compactMap(\.subject) {
-          schedule(subject, after: Self.conflictRetryDelay)
-        }
-      })
+      hasBacklog: { false })
+    cache.informer.onListEvent { [self] event in
+      guard event == .listed else { return }
+      let written = state.withLock { $0.pendingWrites.discardCompletedWrites() }
+      // The delay lets the watch deliver a write that is newer than the list.
+      for subject in written.compactMap(\.subject) {
+        schedule(subject, after: Self.conflictRetryDelay)
+      }
+    }
     cache.informer.onChange { [self] change in
       let written = state.withLock { state in
         defer { state.pendingWrites.observe(change.key, change.new) }

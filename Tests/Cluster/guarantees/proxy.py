@@ -15,6 +15,9 @@ import threading
 import time
 from collections.abc import Callable
 
+from harness import NAMESPACE
+from harness.control_plane import free_ports
+
 # A dry run that the API server has accepted. `result` is the object in its response.
 Write = collections.namedtuple("Write", "method path result")
 _LAST_CHUNK = b"0\r\n\r\n"
@@ -183,6 +186,16 @@ class Proxy(contextlib.ExitStack):
                 server_writer.write(head + body)
         writer.close()
         disconnect_server()
+
+
+@contextlib.contextmanager
+def running_controller(plane):
+    """Runs a controller behind a proxy, and yields its process and the proxy."""
+    with Proxy(plane, ["controller"]) as proxy:
+        kubeconfig = plane.write_kubeconfig("controller.kubeconfig", server=proxy.urls["controller"])
+        options = f"--namespace={NAMESPACE} --webhook-mode=disabled --port=0 --health-probe-port={free_ports(1)[0]}"
+        with plane.start("controller", ["metallb", "controller", *options.split()], {"KUBECONFIG": kubeconfig}) as process:
+            yield process, proxy
 
 
 def _content_length(head):

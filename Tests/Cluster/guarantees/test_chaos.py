@@ -202,15 +202,11 @@ class Cluster:
             self.plane.start_api_server()
 
     def restore_etcd(self, age):
-        """Takes a snapshot of etcd and restores it `age` seconds later, which sets the resource versions back."""
+        """Takes a snapshot of etcd and restores it `age` seconds later."""
         with self._server_lock:
-            with paused([self.plane.etcd.pid]):
-                run("cp -a --sparse=always etcd snapshot", cwd=self.plane.directory)
+            self.plane.take_snapshot()
             time.sleep(age)
-            self.plane.api_server.stop(signal.SIGKILL)
-            self.plane.etcd.stop(signal.SIGKILL)
-            run("rm -r etcd; mv snapshot etcd", cwd=self.plane.directory)
-            self.plane.start_etcd()
+            self.plane.restore_snapshot()
             self.recorder.start_epoch()
             self.plane.start_api_server()
 

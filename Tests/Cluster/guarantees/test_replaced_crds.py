@@ -6,10 +6,9 @@ import json
 
 import pytest
 
-from guarantees.proxy import Proxy, Rule
+from guarantees.proxy import Rule, running_controller
 from harness import NAMESPACE
 from harness.api import API_ERRORS, condition, metallb_object, new_object
-from harness.control_plane import free_ports
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.ci
@@ -48,15 +47,6 @@ def hiding(api, item, field, hides_status=True):
     wait_until(is_served, f"{field} is served again", timeout=15, tolerating=API_ERRORS)
 
 
-@contextlib.contextmanager
-def running_controller(plane):
-    with Proxy(plane, ["controller"]) as proxy:
-        kubeconfig = plane.write_kubeconfig("controller.kubeconfig", server=proxy.urls["controller"])
-        options = f"--namespace={NAMESPACE} --webhook-mode=disabled --port=0 --health-probe-port={free_ports(1)[0]}"
-        with plane.start("controller", ["metallb", "controller", *options.split()], {"KUBECONFIG": kubeconfig}) as process:
-            yield process, proxy
-
-
 @pytest.mark.parametrize("kind", SPECS)
 def test_controller_notices_the_fields_that_a_restored_crd_serves_again(plane, kind):
     # A complete configuration has no warnings, whose timer would also make the controller read it again.
@@ -77,11 +67,13 @@ def test_operator_notices_the_fields_that_a_restored_crd_serves_again(plane):
     plane.api.apply(metallb_object("MetalLB", "metallb"), pool)
 
     def is_rendered():
-        return "auto-assign: false" in plane.api.get("ConfigMap", "config", NAMESPACE)["data"]["config"]
+        return "auto-assign: false" in plane.api.get("ConfigMap", "config", NAMESPACE).get("data", {}).get("config", "")
 
     with plane.start_operator():
         wait_until(is_rendered, "the operator has rendered the pool", tolerating=API_ERRORS)
-        wait_until(lambda: plane.api.get("AddressPool", "test")["status"]["observedGeneration"] == 1, "the pool has a status")
+        wait_until(
+            lambda: plane.api.get("AddressPool", "test").get("status", {}).get("observedGeneration"), "the pool has a status"
+        )
         # A change of the status would also make the operator read the pool again.
         with hiding(plane.api, pool, "autoAssign", hides_status=False):
             wait_until(lambda: not is_rendered(), "the operator notices that the field is hidden", timeout=30)

@@ -16,6 +16,7 @@ from harness import NAMESPACE, ROOT
 from harness.aliases import Argument, Environment, JSONObject
 from harness.api import API, API_ERRORS, new_object, owned_by, schemaless_crd
 from harness.commands import Background, attempt, run
+from harness.faults import paused
 from harness.network import Network
 from harness.waiting import wait_until
 
@@ -145,8 +146,19 @@ class ControlPlane(contextlib.ExitStack):
 
     def start_operator(self, **variables: str) -> Background:
         """Starts the operator with administrator permissions, and with placeholder images for the workloads."""
-        variables |= {"OPERATOR_NAMESPACE": NAMESPACE, "CONTROLLER_IMAGE": "metallb:1", "SPEAKER_IMAGE": "metallb:1"}
-        return self.start("operator", ["metallb", "operator", "--port=0"], variables)
+        defaults = {"OPERATOR_NAMESPACE": NAMESPACE, "CONTROLLER_IMAGE": "metallb:1", "SPEAKER_IMAGE": "metallb:1"}
+        return self.start("operator", ["metallb", "operator", "--port=0"], defaults | variables)
+
+    def take_snapshot(self) -> None:
+        with paused([self.etcd.pid]):
+            run("cp -a --sparse=always etcd snapshot", cwd=self.directory)
+
+    def restore_snapshot(self) -> None:
+        """Restarts etcd from the snapshot, which sets the resource versions back. The caller must start the API server again."""
+        self.api_server.stop(signal.SIGKILL)
+        self.etcd.stop(signal.SIGKILL)
+        run("rm -r etcd; mv snapshot etcd", cwd=self.directory)
+        self.start_etcd()
 
     def start_etcd(self) -> None:
         url = f"http://127.0.0.1:{self.etcd_port}"

@@ -89,13 +89,12 @@ def inject_certificates(control_plane, namespace):
         process.require_running()
         return all("caBundle" in hook["clientConfig"] for hook in api.get("ValidatingWebhookConfiguration", name)["webhooks"])
 
-    variables = {"OPERATOR_NAMESPACE": namespace, "CONTROLLER_IMAGE": "metallb:1", "SPEAKER_IMAGE": "metallb:1"}
-    variables["IMAGE_ARCHITECTURES"] = environment(api.get("Deployment", OPERATOR, namespace))["IMAGE_ARCHITECTURES"]
-    with control_plane.start("operator", ["metallb", "operator", "--port=0"], variables) as process:
+    architectures = environment(api.get("Deployment", OPERATOR, namespace))["IMAGE_ARCHITECTURES"]
+    with control_plane.start_operator(OPERATOR_NAMESPACE=namespace, IMAGE_ARCHITECTURES=architectures) as process:
         wait_until(lambda: is_injected(OPERATOR_WEBHOOKS), "the operator has injected its CA")
         process.stop(signal.SIGKILL)
     command = ["metallb", "controller", "--webhook-mode=onlywebhook", "--namespace", namespace]
-    with control_plane.start("webhook-server", command, variables) as process:
+    with control_plane.start("webhook-server", command) as process:
         wait_until(lambda: is_injected(CONFIGURATION_WEBHOOKS), "the webhook server has injected its CA")
         wait_until(lambda: "caBundle" in conversion_webhook(api), "the conversion webhook has a CA")
         process.stop(signal.SIGKILL)

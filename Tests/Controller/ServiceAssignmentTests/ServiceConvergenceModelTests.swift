@@ -9,8 +9,8 @@ import Testing
 @testable import ServiceAssignment
 
 /// Simulates random histories of a small cluster in which Services are created, changed and deleted, pools change with
-/// and without a grace period, the controller restarts and writes fail. No write may create a duplicate address, and the
-/// other invariants must hold whenever the cluster has converged.
+/// and without a grace period, the controller restarts, etcd is restored and writes fail. No write may create a duplicate
+/// address, and the other invariants must hold whenever the cluster has converged.
 struct ServiceConvergenceModelTests {
   @Test(arguments: ModelSeeds.batches)
   func `The invariants hold after any sequence of events`(batch: Int) {
@@ -89,7 +89,9 @@ struct ClusterModel {
     switch Int.random(in: 0..<100, using: &random) {
     case 0..<35: createService()
     case 35..<50: deleteService()
-    case 50..<80: changeService()
+    case 50..<70: changeService()
+    case 70..<75: relist(restoring: false)
+    case 75..<80: relist(restoring: true)
     case 80..<85:
       changePools()
       reconfigure()
@@ -97,6 +99,38 @@ struct ClusterModel {
     case 85..<95: renumber()
     default: restart()
     }
+  }
+
+  /// Changes Services, and then passes a new list to the controller. With `isRestore`, the list shows the state before
+  /// these changes. Otherwise, the controller has missed the last of them.
+  mutating func relist(restoring isRestore: Bool) {
+    let snapshot = (services: services, addresses: unaffectedAddresses)
+    var known = services
+    for _ in 0..<4 {
+      if !settle() { earlierViolations.append("no end of changes before the list") }
+      known = services
+      if randomBool(percentTrue: 30) { deleteService() }
+      if randomBool(percentTrue: 50) { createService() } else { changeService() }
+    }
+    if isRestore {
+      // These claims are never written.
+      for service in queue.sorted().compactMap({ services[$0] }) {
+        _ = convergence.converge(service)
+      }
+      known = services
+      (services, unaffectedAddresses) = snapshot
+    }
+    var outdated: [Service] = []
+    for name in Self.serviceNames {
+      let key = ServiceKey(namespace: "default", name: name)
+      guard let service = services[name] else {
+        convergence.forget(key)
+        continue
+      }
+      if service != known[name] || !convergence.isSettled(key) { outdated.append(service) }
+    }
+    convergence.readopt(outdated)
+    queue.formUnion(outdated.map(\.metadata.name))
   }
 
   /// Changes the pools with a grace period, during which Services are created, the controller restarts, or the change

@@ -62,6 +62,19 @@ import Testing
     #expect(restarted.settle(victim).decision.update == nil)
   }
 
+  @Test func `A relist does not give a shared address to the Service that broke the sharing`() {
+    var convergence = ServiceConvergence(gold)
+    let key = "metallb.io/allow-shared-ip"
+    var tenant = convergence.settle(service("tenant", annotations: [key: "k"])).service
+    var victim = service("victim", created: 1, annotations: [key: "k"], port: 81)
+    victim = convergence.settle(victim).service
+    tenant.metadata.annotations[key] = "other"
+    victim.spec?.ports = [Service.Port(port: 82)]
+    convergence.readopt([tenant, victim])
+    #expect(convergence.settle(tenant).service.ingressIPs == ["203.0.113.1"])
+    #expect(convergence.settle(victim).service.ingressIPs == ["203.0.113.0"])
+  }
+
   @Test func `Only a move away from an address that the Service may keep is no revocation`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29", "fd00::/125"]))
     var tenant = convergence.settle(dualStackService()).service
