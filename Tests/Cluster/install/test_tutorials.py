@@ -44,13 +44,14 @@ def test_the_layer2_tutorial_and_then_the_bgp_tutorial_work(empty_lab):
 
 
 @pytest.mark.release
-def test_the_bgp_tutorial_fails_over_eight_times_faster_than_the_default(lab, installation):
+def test_the_bgp_tutorial_fails_over_six_times_faster_than_the_default(lab, installation):
     output = follow_tutorial("bgp", skipping=("Remove a node from the route", "Clean up"))
     address = re.search(r"(\S+) proto bird", output)[1]
     lab.wait_for_routes([address])
     with faults.isolated(lab, "node-1"):
-        # With the default hold time, the route stays for about 80 s.
-        assert seconds_until(lambda: lab.next_hops(address) == 2, "the router drops the dead node") < 80 / 8
+        # With the default hold time, the route stays for about 80 s. BIRD needs up to 12 s with the tutorial's: see
+        # findings/bird-withdraws-after-its-hold-timer.sh.
+        assert seconds_until(lambda: lab.next_hops(address) == 2, "the router drops the dead node") < 80 / 6
 
 
 def follow_quick_start(lab):
