@@ -130,12 +130,18 @@ def network(lab, keep_on_failure):
     network.wait_until_healthy()
 
 
-@contextlib.contextmanager
 def crash(network, node):
+    """Looks up the processes at once, so that the search does not count as repair time."""
     speaker = network.lab.processes(node, "speaker")
-    with faults.paused(network.lab.processes(node, "kubelet")), faults.isolated(network.lab, node):
-        faults.send(signal.SIGKILL, speaker)
-        yield
+    kubelet = network.lab.processes(node, "kubelet")
+
+    @contextlib.contextmanager
+    def crashed():
+        with faults.paused(kubelet), faults.isolated(network.lab, node):
+            faults.send(signal.SIGKILL, speaker)
+            yield
+
+    return crashed()
 
 
 @contextlib.contextmanager
@@ -159,8 +165,9 @@ def removal(network, node):
 @pytest.mark.parametrize("event", [crash, drain, removal])
 def test_every_router_stops_using_only_the_lost_node(lab, network, table, event, node):
     connections = {router: router.connections(excluding=node) for router in network.routers}
+    prepared_event = event(network, node)
     with contextlib.ExitStack() as fault, Observation(network) as observation:
-        fault.enter_context(event(network, node))
+        fault.enter_context(prepared_event)
         network.wait_for_next_hops(set(lab.nodes) - {node})
         observation.wait_for_client()
     for router in network.routers:
