@@ -28,6 +28,7 @@ from harness.waiting import wait_until
 
 pytestmark = [pytest.mark.ci, pytest.mark.control_plane(controllers=True)]
 
+SCC = "security.openshift.io/v1", "SecurityContextConstraints", "Cluster"
 ADDRESSES = "--addresses=192.0.2.240-192.0.2.250"
 WITH_CLASS = json.dumps(new_object("metallb.io/v1beta1", "MetalLB", "metallb", spec={"loadBalancerClass": "example.org/metallb"}))
 SPEAKERS = workload("DaemonSet", "speaker", {"metallb.io/inventory": NAMESPACE}, NAMESPACE, account="speaker")
@@ -275,7 +276,7 @@ def test_uninstall_asks_first_and_keeps_only_the_configuration(control_plane, ap
     assert "not installed" in metallb("uninstall")
 
     with subtests.test("on OpenShift, the next installation equals the manifest for OpenShift"):
-        control_plane.define("route.openshift.io/v1", "Route")
+        control_plane.define(*SCC)
         assert "(OpenShift)" in metallb("install --timeout=0", status=2)
         run("kubectl diff --server-side -f bundle/metallb-operator-openshift.yaml")
 
@@ -323,8 +324,14 @@ def test_install_repairs_only_its_own_version_whatever_the_image_is_called(api, 
         assert_nothing_changes("9.0.0")
 
 
-def test_removed_parts_are_reported_only_once_something_uses_them(control_plane, api):
+def test_the_route_api_alone_is_not_openshift(control_plane, api):
     control_plane.define("route.openshift.io/v1", "Route")
+    assert "OpenShift" not in metallb("install --timeout=0", status=2)
+    assert "runAsUser" in pod_spec(api.get("Deployment", OPERATOR, NAMESPACE))["securityContext"]
+
+
+def test_removed_parts_are_reported_only_once_something_uses_them(control_plane, api):
+    control_plane.define(*SCC)
     metallb("install --timeout=0", status=2)
     api.wait_for_crds()
     api.apply(metallb_object("MetalLB", "metallb"))
@@ -367,7 +374,7 @@ def test_removed_parts_are_reported_only_once_something_uses_them(control_plane,
 
 @pytest.mark.release
 def test_on_openshift_a_repair_keeps_the_ports_of_the_kubernetes_manifest(control_plane, api):
-    control_plane.define("route.openshift.io/v1", "Route")
+    control_plane.define(*SCC)
     run("sed '/runAsUser:/d; /fsGroup:/d' bundle/metallb-operator.yaml | kubectl apply --server-side -f -")
     original = pod_spec(api.get("Deployment", OPERATOR, NAMESPACE))
     api.delete("Deployment", OPERATOR, NAMESPACE)

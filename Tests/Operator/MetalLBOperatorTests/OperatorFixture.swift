@@ -202,10 +202,8 @@ struct OperatorFixture {
 
   /// Installs OpenShift's CRDs, so that the operator detects the cluster as OpenShift.
   func installOpenShiftCRDs() async throws {
-    let route = ResourceKind(
-      group: "route.openshift.io", version: "v1", kind: "Route", plural: "routes")
     for kind in [
-      route, SecurityContextConstraints.resource, TLSProfile.resource,
+      SecurityContextConstraints.resource, TLSProfile.resource,
       NetworkOperator.clusterOperatorResource,
       NetworkOperator.networkResource,
     ] {
