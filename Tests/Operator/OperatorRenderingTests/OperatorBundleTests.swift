@@ -275,6 +275,9 @@ import Testing
     let images = Set(related.compactMap { $0["image"]?.stringValue })
     #expect(Set(related.compactMap { $0["name"]?.stringValue }).count == related.count)
     for image in images { #expect(throws: Never.self) { try ImageReference(image) } }
+    let claim = clusterServiceVersion[
+      path: ["metadata", "annotations", "features.operators.openshift.io/disconnected"]]
+    #expect(claim?.stringValue == "\(images.allSatisfy { $0.contains("@sha256:") })")
     for (name, deployment) in try bundle.deployments {
       let pod = try #require(deployment.spec?.template.spec)
       for container in (pod.containers ?? []) + (pod.initContainers ?? []) {

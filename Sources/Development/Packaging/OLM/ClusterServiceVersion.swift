@@ -73,7 +73,8 @@ struct ClusterServiceVersion {
       "features.operators.openshift.io/cnf": "false",
       "features.operators.openshift.io/cni": "false",
       "features.operators.openshift.io/csi": "false",
-      "features.operators.openshift.io/disconnected": "true",
+      // OpenShift defines this feature as all related images by digest. The FRR images have only tags.
+      "features.operators.openshift.io/disconnected": "false",
       "features.operators.openshift.io/fips-compliant": "false",
       "features.operators.openshift.io/proxy-aware": "false",
       "features.operators.openshift.io/tls-profiles": "true",
