@@ -13,7 +13,7 @@ package enum WebhookHandler: Sendable {
   var maximumBodySize: Int {
     switch self {
     case .admission: 8 << 20
-    case .conversion: 64 << 20
+    case .conversion: 16 << 20
     }
   }
 

@@ -140,6 +140,10 @@ import Timekeeping
       }
       let streamed = try? await server.post("/validate", .stream(chunks, length: .unknown))
       #expect(streamed?.status ?? 413 == 413)
+      for (size, status) in [(16 << 20, 400), (16 << 20 + 1, 413)] {
+        let body = [UInt8](repeating: 0x78, count: size)
+        #expect((try? await server.post("/convert", .bytes(body)))?.status ?? 413 == status)
+      }
       let alive = try await server.post("/validate", json: Self.admissionReview(name: "good"))
       #expect(alive.status == 200)
     }
