@@ -6,7 +6,6 @@ import re
 import statistics
 import sys
 import time
-import warnings
 
 from harness import NAMESPACE, ROOT, UPSTREAM, guide
 from harness.commands import run
@@ -22,7 +21,6 @@ THEIRS = "Upstream"
 
 def start_control_plane(addresses):
     """Returns a control plane with the CRDs, the gossip key, and a pool named "pool" that is advertised in layer 2."""
-    warnings.filterwarnings("ignore", "Unverified HTTPS request")
     # The CPU time of the API server is one of the results, so it keeps Go's default settings.
     plane = ControlPlane(lan="198.51.100.1/24", gogc=100)
     create_configuration(plane, addresses)

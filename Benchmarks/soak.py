@@ -4,7 +4,6 @@ import argparse
 import statistics
 import sys
 import time
-import warnings
 
 from harness import BINARIES
 from harness.churn import SERVICES_PER_ROUND, Churn
@@ -63,7 +62,6 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("minutes", nargs="?", type=float, default=120, help="duration (default: 120)")
     minutes = parser.parse_args().minutes
-    warnings.filterwarnings("ignore", "Unverified HTTPS request")
     with ControlPlane(controllers=True, lan="198.51.100.1/24") as plane:
         churn = Churn(plane, BINARIES / "metallb")
         if growing := report(measure(churn, minutes)):

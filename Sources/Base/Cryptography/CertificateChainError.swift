@@ -13,15 +13,18 @@ package struct CertificateChainError: Error {
   /// The certificate that failed a check, which can be that of a CA.
   package var certificate: Certificate
   package var reason: Reason
+}
 
-  /// Finds the first error in a chain. Use this only to explain a rejection: `nil` does not prove that the chain is valid.
+extension Certificate {
+  /// Verifies that this is a TLS server's certificate with a valid chain to one of `anchors`. Names are not checked.
   ///
   /// - Parameters:
-  ///   - chain: The server's certificates, leaf first.
+  ///   - intermediates: Untrusted certificates from which the chain can be built.
+  ///   - anchors: The trusted certificates, which need not be self-signed. Their validity and constraints apply.
   ///   - seconds: The current Unix time.
-  package static func find(
-    in chain: [Certificate], roots: [Certificate], at seconds: Int64
-  ) -> Self? {
+  package func verifyAsServer(
+    intermediates: some Sequence<Certificate>, anchors: [Certificate], at seconds: Int64
+  ) throws(CertificateChainError) {
     let store = X509_STORE_new()
     let presented = OPENSSL_sk_new_null()
     let context = X509_STORE_CTX_new()
@@ -31,20 +34,26 @@ package struct CertificateChainError: Error {
       X509_STORE_free(store)
       ERR_clear_error()
     }
-    guard let store, let presented, let context else { return nil }
-    for root in roots { _ = root.withX509 { X509_STORE_add_cert(store, $0) } }
-    for certificate in chain {
+    let failure = CertificateChainError(certificate: self, reason: .other("cannot verify it"))
+    guard let store, let presented, let context else { throw failure }
+    for anchor in anchors { _ = anchor.withX509 { X509_STORE_add_cert(store, $0) } }
+    for certificate in [self] + intermediates {
       _ = certificate.withX509 { X509_add_cert(presented, $0, X509_ADD_FLAG_UP_REF) }
     }
-    guard let leaf = OPENSSL_sk_value(presented, 0),
-      X509_STORE_CTX_init(context, store, OpaquePointer(leaf), presented) == 1
-    else { return nil }
-    X509_STORE_CTX_set_purpose(context, X509_PURPOSE_SSL_SERVER)
+    guard let leaf = OPENSSL_sk_value(presented, 0).map({ OpaquePointer($0) }),
+      derEncoded({ i2d_X509(leaf, $0) }) == der,
+      X509_STORE_CTX_init(context, store, leaf, presented) == 1,
+      X509_STORE_CTX_set_purpose(context, X509_PURPOSE_SSL_SERVER) == 1
+    else { throw failure }
+    X509_STORE_CTX_set_flags(context, UInt(X509_V_FLAG_PARTIAL_CHAIN))
     X509_STORE_CTX_set_time(context, 0, Int(seconds))
-    guard X509_verify_cert(context) != 1, let failed = X509_STORE_CTX_get_current_cert(context),
+    // Like Go, reject signatures with MD5 and SHA-1, and RSA keys of less than 1024 bits.
+    X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context), 1)
+    if X509_verify_cert(context) == 1 { return }
+    guard let failed = X509_STORE_CTX_get_current_cert(context),
       let certificate = Certificate(failed)
-    else { return nil }
-    let reason: Reason =
+    else { throw failure }
+    let reason: CertificateChainError.Reason =
       switch X509_STORE_CTX_get_error(context) {
       case X509_V_ERR_CERT_HAS_EXPIRED: .expired
       case X509_V_ERR_CERT_NOT_YET_VALID: .notYetValid
@@ -54,6 +63,6 @@ package struct CertificateChainError: Error {
         .unknownAuthority(CertificateSubject(X509_get_issuer_name(failed)))
       case let code: .other(String(cString: X509_verify_cert_error_string(Int(code))))
       }
-    return Self(certificate: certificate, reason: reason)
+    throw CertificateChainError(certificate: certificate, reason: reason)
   }
 }

@@ -8,7 +8,7 @@ internal import Timekeeping
 ///
 /// | File | |
 /// |---|---|
-/// | `ca.crt` | the CA certificate, whose key is discarded |
+/// | `ca.crt` | the cluster's CA, whose key is discarded. As under a company PKI, it is an intermediate CA, and its root is in no bundle |
 /// | `NAME.crt`, `NAME.key` | the certificate and key of the API server and of each account |
 /// | `NAME.conf` | a self-contained kubeconfig |
 /// | `accounts.key`, `accounts.pub` | the key pair that signs service account tokens |
@@ -33,9 +33,13 @@ package struct ClusterPKI: Sendable {
     let now = TimeSource.system.timeSinceEpoch.components.seconds
     validity = now - 3600..<now + Self.certificateLifetimeSeconds
     caKey = try PrivateKey.generateP256()
+    let rootKey = try PrivateKey.generateP256()
+    let root = try CertificateTemplate(
+      .authority, CertificateSubject(commonName: "company"), validity: validity
+    ).selfSigned(with: rootKey)
     caCertificate = try CertificateTemplate(
       .authority, CertificateSubject(commonName: "lab"), validity: validity
-    ).selfSigned(with: caKey)
+    ).issue(for: caKey, issuer: root, issuerKey: rootKey)
     self.server = server
     try LabFiles.write(caCertificate.pem, to: "\(directory)/ca.crt")
     var template = CertificateTemplate(

@@ -15,7 +15,8 @@ package import Timekeeping
 /// `KubernetesError`, or `CancellationError` if its task is canceled. An attended client throws ``SignInError`` if its
 /// exec plugin fails.
 ///
-/// The client retries an idempotent request after a 429 or 503 response with `Retry-After`, if the timeout allows.
+/// If the timeout allows, the client waits for `Retry-After` and repeats the request: after a 429 response for every
+/// verb, because the server has executed nothing, and after a 503 response only if the request is idempotent.
 /// After a 401, it renews the credentials and retries once. It also retries a read if the server closes the
 /// connection, because load balancers can close idle connections at any time (RFC 9112 §9.3.1).
 ///
@@ -31,8 +32,10 @@ package struct APIClient: Sendable {
     case shared
   }
 
-  /// The maximum number of attempts for one request.
-  static let maximumAttempts = 4
+  /// The maximum number of attempts for a request whose responses have `Retry-After`, as in client-go.
+  static let maximumAttempts = 11
+  /// The maximum number of attempts for a read whose connection is closed.
+  static let maximumConnectionAttempts = 4
 
   let transport: Transport
   /// The configured namespace, from the kubeconfig context or the Pod.
@@ -189,7 +192,8 @@ package struct APIClient: Sendable {
       do {
         response = try await transport.send(request, mode: connectionMode, until: alarm)
       } catch let error as KubernetesError
-        where error.isConnectionClosed && request.method == .get && attempts < Self.maximumAttempts
+        where error.isConnectionClosed && request.method == .get
+        && attempts < Self.maximumConnectionAttempts
       {
         continue
       }
@@ -199,15 +203,14 @@ package struct APIClient: Sendable {
         transport.credentials.invalidate()
         continue
       }
-      guard isIdempotent, attempts < Self.maximumAttempts,
-        response.code == 429 || response.code == 503,
+      guard response.code == 429 || (response.code == 503 && isIdempotent),
+        attempts < Self.maximumAttempts,
         let wait = response.retryAfter, transport.time.now.advanced(by: wait) < alarm.deadline
       else { throw Self.error(from: response, request: request) }
       // While its watch cache is initializing, the server requests a one-second delay, but the cache is usually ready
-      // within milliseconds. Retry sooner, and wait for the full delay only before the last attempt.
+      // within milliseconds. Retry sooner twice, and then wait for the full delay.
       let usesShortDelay =
-        attempts < Self.maximumAttempts - 1
-        && Self.error(from: response, request: request).isWatchCacheInitializing
+        attempts <= 2 && Self.error(from: response, request: request).isWatchCacheInitializing
       try await transport.time.sleep(
         for: usesShortDelay ? min(wait, .milliseconds(50 * attempts)) : wait)
     }

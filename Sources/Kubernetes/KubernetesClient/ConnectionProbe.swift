@@ -49,9 +49,6 @@ package struct ConnectionProbe: Sendable {
     proxy = configuration.proxy
   }
 
-  /// The name for ``ServerNameCheck``, or `nil` without TLS.
-  package var requiredName: String? { usesTLS ? serverName : nil }
-
   var authority: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
   /// Connects once. Returns `nil` if there is nothing to observe, or if the task is canceled.
@@ -153,7 +150,7 @@ private final class ProbeHandler: ChannelInboundHandler {
   private func startTLS(_ context: ChannelHandlerContext) {
     guard probe.usesTLS else { return progress.result.succeed(nil) }
     progress.begin(.tls)
-    var tls = TLSConfiguration.makeClientConfiguration()
+    var tls = TLSConfiguration.client
     tls.trustRoots = .certificates([])
     tls.shutdownTimeout = .zero
     insert(

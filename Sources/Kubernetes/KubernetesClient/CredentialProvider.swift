@@ -194,8 +194,7 @@ actor CredentialProvider {
     chain: [NIOSSLCertificateSource], key: NIOSSLPrivateKeySource?
   ) throws -> TLSConfiguration? {
     guard configuration.usesTLS else { return nil }
-    var tls = TLSConfiguration.makeClientConfiguration()
-    tls.minimumTLSVersion = .tlsv12
+    var tls = TLSConfiguration.client
     // Do not wait long for the server's TLS close_notify.
     tls.shutdownTimeout = .milliseconds(500)
     if let authority = configuration.tls.certificateAuthority {

@@ -43,11 +43,11 @@ final class ConnectionPool: Sendable {
   }
 
   fileprivate let history = History()
-  fileprivate let httpClient: HTTPClient
+  fileprivate let client: VerifyingHTTPClient
   fileprivate let tls: TLSConfiguration?
 
   fileprivate init(
-    _ options: HTTPClient.Configuration, tls: TLSConfiguration?, requiredName: String?
+    _ options: HTTPClient.Configuration, tls: TLSConfiguration?, server: ConnectionProbe?
   ) {
     self.tls = tls
     var options = options
@@ -61,12 +61,8 @@ final class ConnectionPool: Sendable {
       history.hasConnected.store(true, ordering: .relaxed)
       return channel.eventLoop.makeCompletedFuture { try ConnectionHealthCheck.add(to: channel) }
     }
-    ServerNameCheck.require(requiredName, in: &options)
-    httpClient = HTTPClient(
-      eventLoopGroup: EventLoopTaskExecutor.shared.loop, configuration: options)
+    client = VerifyingHTTPClient(for: server, options: options)
   }
-
-  deinit { _ = httpClient.shutdown() }
 }
 
 /// Sends requests over HTTPS, with one connection pool for each ``APIClient/ConnectionMode``.
@@ -100,9 +96,9 @@ final class Transport: Sendable {
       timeout: .init(connect: .seconds(10)),
       connectionPool: .init(idleTimeout: .seconds(60)))
     options.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
-    // Leave connection retries to the caller, which enforces the request timeout.
-    options.connectionPool.retryConnectionEstablishment = false
-    options.decompression = .enabled(limit: .size(Self.maximumDecompressedSize))
+    // A command has no fallback to an uncompressed response.
+    let limit = configuration.isAttended ? Self.maximumBodySize : Self.maximumDecompressedSize
+    options.decompression = .enabled(limit: .size(limit))
     // Disable tracing. Spans are never collected, and creating a span costs as much as writing a request.
     options.tracing.tracer = nil
     options.proxy = configuration.proxy?.settings
@@ -118,11 +114,6 @@ final class Transport: Sendable {
       hostHeader = nil
     }
     self.httpClientConfiguration = options
-  }
-
-  /// The name or address that the server's certificate must list, or `nil` if the server is not verified.
-  private var requiredName: String? {
-    configuration.tls.insecureSkipVerify ? nil : ConnectionProbe(configuration)?.requiredName
   }
 
   var hasAuthenticationFailed: Bool { authenticationState.withLock { $0.hasFailed } }
@@ -163,14 +154,16 @@ final class Transport: Sendable {
       let message = try HTTPClient.Request(
         url: serverURL + request.target, method: HTTPMethod(rawValue: request.method.rawValue),
         headers: headers, body: request.body.map { .byteBuffer(ByteBuffer(bytes: $0)) })
-      guard !Task.isCancelled, !alarm.hasFired else { throw CancellationError() }
-      let task = pool.httpClient.execute(
-        request: message,
-        delegate: ResponseAccumulator(request: message, maxBodySize: Self.maximumBodySize))
-      let response = try await alarm.wait {
-        try await task.get()
-      } interrupt: {
-        task.cancel()
+      let response = try await pool.client.send { client in
+        guard !Task.isCancelled, !alarm.hasFired else { throw CancellationError() }
+        let task = client.execute(
+          request: message,
+          delegate: ResponseAccumulator(request: message, maxBodySize: Self.maximumBodySize))
+        return try await alarm.wait {
+          try await task.get()
+        } interrupt: {
+          task.cancel()
+        }
       }
       recordAuthenticationResult(response.status)
       return APIResponse(
@@ -194,7 +187,7 @@ final class Transport: Sendable {
     message.headers = headers
     do {
       let response = try await alarm.run { [message] in
-        try await pool.httpClient.execute(message, deadline: .distantFuture)
+        try await pool.client.send { try await $0.execute(message, deadline: .distantFuture) }
       }
       recordAuthenticationResult(response.status)
       return (response, pool)
@@ -219,7 +212,9 @@ final class Transport: Sendable {
     }
     var headers: HTTPHeaders = ["Accept": request.accept, "User-Agent": userAgent]
     headers.add(contentsOf: configuration.impersonationHeaders)
-    let acceptsGzip = request.acceptsGzip && configuration.allowsCompression
+    // Like kubectl, a command may be far away from the cluster.
+    let acceptsGzip =
+      (request.acceptsGzip || configuration.isAttended) && configuration.allowsCompression
     // Without this header, the HTTP client would offer compression for every request.
     headers.add(name: "Accept-Encoding", value: acceptsGzip ? "gzip" : "identity")
     if let hostHeader { headers.add(name: "Host", value: hostHeader) }
@@ -239,7 +234,8 @@ final class Transport: Sendable {
       }
       var options = httpClientConfiguration
       options.httpVersion = mode == .shared ? .automatic : .http1Only
-      let pool = ConnectionPool(options, tls: credentials.tls, requiredName: requiredName)
+      let pool = ConnectionPool(
+        options, tls: credentials.tls, server: ConnectionProbe(configuration))
       pools[mode] = (credentials.tlsGeneration, pool)
       return pool
     }

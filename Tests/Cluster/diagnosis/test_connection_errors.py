@@ -39,6 +39,33 @@ new self-signed $names
 new recreated-ca -subj /CN=ca
 issue client-only $names -addext extendedKeyUsage=clientAuth
 issue elsewhere -addext subjectAltName=DNS:elsewhere.test,IP:192.0.2.9
+for key in "p521 ec -pkeyopt ec_paramgen_curve:P-521" "ed25519 ed25519"; do
+    set -- $key
+    openssl req -x509 -newkey "${@:2}" -nodes -subj /CN=$1 -keyout $1.key -out $1.crt -CA ca.crt -CAkey ca.key $names
+done
+# server_of CA [OPTION...] issues CA-server.crt.
+server_of() { new $1-server -CA $1.crt -CAkey $1.key -addext basicConstraints=CA:FALSE $names "${@:2}"; }
+# intermediate NAME PARENT [OPTION...]
+intermediate() { new $1 -CA $2.crt -CAkey $2.key "${@:3}"; server_of $1; }
+intermediate cluster ca
+intermediate sibling ca
+intermediate namesake ca -subj /CN=cluster
+intermediate sub cluster
+cat sub.crt >>sub-server.crt
+intermediate last ca -addext basicConstraints=CA:TRUE,pathlen:0
+intermediate too-deep last
+cat too-deep.crt >>too-deep-server.crt
+intermediate no-ca ca -addext basicConstraints=CA:FALSE
+intermediate client-ca ca -addext extendedKeyUsage=clientAuth
+intermediate confined ca -addext "nameConstraints=critical,permitted;IP:192.0.2.0/255.255.255.0"
+intermediate local ca -addext "nameConstraints=critical,permitted;IP:127.0.0.0/255.0.0.0"
+intermediate weak ca
+server_of weak -sha1
+dated old 2020 2021 "-cert ca.crt -keyfile ca.key" -addext basicConstraints=CA:TRUE
+server_of old
+new misnamed -CA cluster.crt -CAkey cluster.key -addext subjectAltName=DNS:elsewhere.test
+cat sibling.crt ca.crt >>sibling-server.crt
+cat other-ca.crt old.crt cluster.crt >mixed.crt
 """
 DNS_SERVER = "127.0.53.1"
 DROP = "ip link set lo up; nft 'add table t; add chain t c { type filter hook input priority 0; policy drop; }'"
@@ -79,9 +106,9 @@ def tls(
     def handle(self):
         files = self.server.files
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.set_ciphers(f"{ciphers}:@SECLEVEL=0")
         context.load_cert_chain(files / f"{certificate}.crt", files / f"{certificate}.key")
         context.maximum_version = version
-        context.set_ciphers(ciphers)
         if client_ca:
             context.load_verify_locations(files / f"{client_ca}.crt")
             context.verify_mode = ssl.CERT_REQUIRED
@@ -142,6 +169,11 @@ def socks_proxy(handle):
     return {"proxy": handle, "proxy_url": "socks5://{proxy}"}
 
 
+def accepted(name, certificate, ca="ca.crt", **options):
+    """A connection that works, which the server's own error message proves."""
+    return Case(name, "request received", "request received", tls(certificate, reply("502 Bad", "request received"), **options), ca=ca)
+
+
 TLS_1_2 = ssl.TLSVersion.TLSv1_2
 UNAUTHORIZED = json.dumps(
     {"apiVersion": "v1", "kind": "Status", "status": "Failure", "message": "Unauthorized", "reason": "Unauthorized", "code": 401}
@@ -198,6 +230,28 @@ CASES = [
     Case("no names", "any IP SANs", "no subject alternative names", tls("jane")),
     Case("invalid CA file", "unable to load root certificates", "invalid certificate authority", ca="token"),
     Case("missing CA file", "missing.*no such file", "missing: [Nn]o such file", ca="missing"),
+    # Keys and trust anchors that BoringSSL does not accept by default
+    *[accepted(f"{key} key", key) for key in ["p521", "ed25519"]],
+    *[accepted(f"{key} key with TLS 1.2", key, version=TLS_1_2) for key in ["p521", "ed25519"]],
+    accepted("intermediate CA in a mixed bundle", "cluster-server", "mixed.crt"),
+    accepted("intermediate CA above a presented one", "sub-server", "cluster.crt"),
+    accepted("intermediate CA with name constraints", "local-server", "local.crt"),
+    accepted("pinned server certificate", "server", "server.crt"),
+    *[
+        Case(f"intermediate CA and {name}", kubectl, metallb, tls(certificate), ca=f"{ca}.crt")
+        for name, ca, certificate, kubectl, metallb in [
+            ("its sibling", "cluster", "sibling-server", "unknown authority", "unknown authority"),
+            ("its namesake", "cluster", "namesake-server", "unknown authority", "unknown authority.*different key"),
+            ("a self-signed server", "cluster", "self-signed", "unknown authority", "unknown authority"),
+            ("another name", "cluster", "misnamed", "any IP SANs", "does not match 127.0.0.1"),
+            ("its expiry", "old", "old-server", "is after 2021-01-01", '"old" has expired'),
+            ("its path length", "last", "too-deep-server", "path length", "path length"),
+            ("no CA flag", "no-ca", "no-ca-server", "cannot sign", '"no-ca" is invalid'),
+            ("its key usage", "client-ca", "client-ca-server", "incompatible key usage", "certificate purpose"),
+            ("its name constraints", "confined", "confined-server", "not permitted", "permitted subtree"),
+            ("SHA-1", "weak", "weak-server", "insecure algorithm", "too weak"),
+        ]
+    ],
     # Proxies
     Case("proxy refused", "refused", "proxy 127.0.0.1:1.*connection refused", proxy_url="http://127.0.0.1:1"),
     Case("proxy NXDOMAIN", "proxy.test.*no such host", "proxy.test: no such host", proxy_url="http://proxy.test"),
@@ -273,7 +327,7 @@ CASES = [
     Case("plugin without a token", "didn't return a token", "neither a token", user=plugin({"token": ""})),
 ]
 # The names of the cases that run for every change.
-SAMPLE = re.compile("^(NXDOMAIN|SERVFAIL|plain|unknown|recreated|expired|not yet|wrong|proxy 502|SOCKS refused|401)")
+SAMPLE = re.compile("^(NXDOMAIN|SERVFAIL|plain|unknown|recreated|expired|not yet|wrong|proxy 502|SOCKS refused|401|p521 key$)|presented|sibling|expiry")
 CLIENTS = {
     "kubectl": "kubectl get --raw /version --request-timeout 12s",
     "status": "metallb status $STATUS_FLAGS",

@@ -135,6 +135,7 @@ CASES = [
     Case("--insecure-skip-tls-verify", "Bearer", cluster=OTHER_CA, flags="--insecure-skip-tls-verify"),
     Case("--insecure-skip-tls-verify=true", "Bearer", cluster=OTHER_CA, flags="--insecure-skip-tls-verify=true"),
     Case("--insecure-skip-tls-verify=false", NO_REQUEST, cluster=OTHER_CA, flags="--insecure-skip-tls-verify=false"),
+    Case("disable-compression", '"compression": [false]', cluster={"disable-compression": True}),
     Case("tls-server-name", "api.test", cluster={"tls-server-name": "api.test"}),
     Case("--tls-server-name", "api.test", flags="--tls-server-name api.test"),
     # Credentials
@@ -184,7 +185,7 @@ CASES = [
     Case("NO_PROXY for others", "CONNECT", cluster=REMOTE, env={**PROXY, "NO_PROXY": "0.0.0.0:1,10.0.0.0/8"}),
 ]
 # The names of the cases that run for every change.
-SAMPLE = re.compile("^(slow|--as|--request|flags|exec with|interactive|HTTPS_|SSL_|wrong)|192")
+SAMPLE = re.compile("^(disable|slow|--as|--request|flags|exec with|interactive|HTTPS_|SSL_|wrong)|192")
 
 
 class APIHandler(http.server.BaseHTTPRequestHandler):
@@ -209,6 +210,7 @@ class APIHandler(http.server.BaseHTTPRequestHandler):
         identity = [header for header in headers if header.startswith(("authorization", "impersonate"))]
         url = self.headers["Host"] + re.split("/api|/version|/readyz", self.path)[0]
         self.server.record("requests", {"url": url, "subject": certificate and certificate["subject"], "headers": identity})
+        self.server.record("compression", self.headers["Accept-Encoding"] == "gzip")
         is_rejected = authorization == "Bearer rejected"
         if not is_rejected and (match := re.search(r"/namespaces/(\w+)/\w+/web", self.path)):
             self.server.record("namespaces", match[1])
@@ -283,7 +285,7 @@ def kubeconfig(case, files):
 
 def observe(command, case, files):
     """Runs a command, and returns its record as JSON text."""
-    seen = {"requests": set(), "namespaces": set(), "names": set(), "proxy": set()}
+    seen = {"requests": set(), "namespaces": set(), "names": set(), "proxy": set(), "compression": set()}
 
     def record(kind, value):
         seen[kind].add(json.dumps(value))

@@ -11,12 +11,14 @@ from typing import Any
 
 from kubernetes import client, config, dynamic
 from kubernetes.dynamic.exceptions import DynamicApiError, NotFoundError, ResourceNotFoundError
-from urllib3 import Retry
-from urllib3.exceptions import HTTPError
+from urllib3 import Retry, disable_warnings
+from urllib3.exceptions import HTTPError, InsecureRequestWarning
 
 from harness import NAMESPACE
 from harness.aliases import JSONObject, Labels, StrPath
 from harness.waiting import wait_until
+
+disable_warnings(InsecureRequestWarning)
 
 # What a request raises if it is rejected, if its kind is not served, or if the server is unreachable.
 API_ERRORS = (DynamicApiError, ResourceNotFoundError, HTTPError)
@@ -92,9 +94,12 @@ class API:
     def client(self) -> dynamic.DynamicClient:
         # Like kubectl, honor Retry-After, which the API server sends while it initializes the storage of a new CRD.
         retries = Retry(10, connect=0, read=1, other=0, allowed_methods=None, raise_on_status=False)
-        connection = config.new_client_from_config(self.kubeconfig, client_configuration=client.Configuration(retries=retries))
+        settings = client.Configuration(retries=retries)
+        config.load_kube_config(self.kubeconfig, client_configuration=settings, persist_config=False)
+        # Before version 3.13, Python does not accept an intermediate CA as a trust anchor.
+        settings.verify_ssl = False
         # A path that cannot exist disables the discovery cache, which all servers with the same address would share.
-        return dynamic.DynamicClient(connection, cache_file="/dev/null/cache")
+        return dynamic.DynamicClient(client.ApiClient(settings), cache_file="/dev/null/cache")
 
     def _discover(self, kind, version):
         with self._discovery_lock:

@@ -1,5 +1,6 @@
 """A Kubernetes control plane without nodes. Tests run the components as processes, and write the statuses themselves."""
 
+import base64
 import contextlib
 import json
 import os
@@ -22,6 +23,13 @@ from harness.waiting import wait_until
 
 READY = [{"type": "Ready", "status": "True"}]
 _CONTROLLERS = "namespace-controller,garbage-collector-controller,serviceaccount-controller,clusterrole-aggregation-controller"
+# As under a company PKI, the cluster's CA is an intermediate one, and its root is in no bundle.
+_CERTIFICATES = """
+new() { name=$1; shift; openssl req -x509 -nodes -subj /CN=$name -keyout $name.key -out $name.crt "$@"; }
+new company -newkey ec -pkeyopt ec_paramgen_curve:P-256
+new ca -newkey ec -pkeyopt ec_paramgen_curve:P-256 -CA company.crt -CAkey company.key
+new tls -newkey rsa:2048 -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:$ADDRESS
+"""
 _FILES = {
     "tokens": "admin,admin,admin,system:masters",
     "gossip/secretkey": "k" * 32,
@@ -82,7 +90,7 @@ class ControlPlane(contextlib.ExitStack):
     - `gogc` is the API server's GOGC. With Go's default of 100, garbage collection takes much of its CPU time.
 
     `directory` is the working directory of all processes. It contains their logs, the administrator's `kubeconfig`,
-    a self-signed `tls.crt` and `tls.key` for `address`, and `audit.log` with the requests of MetalLB's ServiceAccounts.
+    `ca.crt`, the `tls.crt` and `tls.key` that it has issued for `address`, and `audit.log` with the requests of MetalLB's ServiceAccounts.
     """
 
     def __init__(
@@ -101,8 +109,7 @@ class ControlPlane(contextlib.ExitStack):
             self.start_etcd()
             for name, text in _FILES.items():
                 self.write(name, text)
-            subject = f"-subj /CN=test -addext subjectAltName=IP:{self.address}"
-            run(f"openssl req -x509 -newkey rsa:2048 -nodes {subject} -keyout tls.key -out tls.crt", cwd=self.directory)
+            run(_CERTIFICATES, cwd=self.directory, env={"ADDRESS": self.address})
             self.kubeconfig = self.write_kubeconfig("kubeconfig")
             self.api = API(self.kubeconfig)
             self.start_api_server()
@@ -127,7 +134,8 @@ class ControlPlane(contextlib.ExitStack):
             spec = {"boundObjectRef": {"apiVersion": "v1", "kind": "Pod", "name": pod}} if pod else {}
             path = self.api.path("ServiceAccount", account, NAMESPACE)
             token = self.api.request("POST", f"{path}/token", {"spec": spec})["status"]["token"]
-        cluster = {"server": server or f"https://{self.address}:{self.port}", "insecure-skip-tls-verify": True}
+        authority = base64.b64encode((self.directory / "ca.crt").read_bytes()).decode()
+        cluster = {"server": server or f"https://{self.address}:{self.port}", "certificate-authority-data": authority}
         entries = {"cluster": cluster, "user": {"token": token}, "context": {"cluster": "test", "user": "test"}}
         lists = {f"{kind}s": [{"name": "test", kind: entry}] for kind, entry in entries.items()}
         return self.write(name, json.dumps({"apiVersion": "v1", "kind": "Config", "current-context": "test"} | lists))

@@ -284,12 +284,16 @@ private final class RecordingEndpoint: FloatingIPClient {
     defer { try? FileManager.default.removeItem(at: directory) }
     let samples = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../samples/floating-ip").standardizedFileURL
-    try run(
-      [
-        "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
-        "-nodes", "-days", "1", "-subj", "/CN=hook", "-addext",
-        "subjectAltName=IP:127.0.0.1", "-keyout", "tls.key", "-out", "tls.crt",
-      ], in: directory)
+    // The bundle has an intermediate CA, and the server presents another one below it.
+    let certificates = """
+      new() { name=$1; shift; openssl req -x509 -newkey ed25519 -nodes -subj /CN=$name -keyout $name.key -out $name.crt "$@"; }
+      new root
+      new ca -CA root.crt -CAkey root.key
+      new sub -CA ca.crt -CAkey ca.key
+      new tls -CA sub.crt -CAkey sub.key -addext subjectAltName=IP:127.0.0.1
+      cat sub.crt >>tls.crt
+      """
+    try run(["sh", "-ec", certificates], in: directory)
     try Data("secret\n".utf8).write(to: directory.appending(path: "token"))
     let output = Pipe()
     let receiver = Process()
@@ -312,7 +316,7 @@ private final class RecordingEndpoint: FloatingIPClient {
     let port = try #require(line.split(separator: " ").last?.trimmingCharacters(in: .newlines))
     var target = FloatingIPTarget(
       url: "https://127.0.0.1:\(port)/", headers: ["Authorization": "Bearer secret"],
-      caBundle: try String(contentsOf: directory.appending(path: "tls.crt"), encoding: .utf8))
+      caBundle: try String(contentsOf: directory.appending(path: "ca.crt"), encoding: .utf8))
     let endpoint = HTTPFloatingIPClient()
     var call = FloatingIPRequest(
       address: Self.address, node: "a", providerID: "cloud://1", previousNode: nil, number: 5)
@@ -335,7 +339,7 @@ private final class RecordingEndpoint: FloatingIPClient {
       """
     #expect(await endpoint.send(call, to: misnamed) == .failed(mismatch))
     target.caBundle = nil
-    let cause = #"the server's certificate "hook" is signed by an unknown authority, "hook""#
+    let cause = #"the CA certificate "sub" is signed by an unknown authority, "ca""#
     #expect(await endpoint.send(call, to: target) == .failed(cause))
     let moves = try String(contentsOf: directory.appending(path: "moves"), encoding: .utf8)
     #expect(moves == "\(Self.address) a cloud://1\n\(Self.address) b cloud://1 a\n")

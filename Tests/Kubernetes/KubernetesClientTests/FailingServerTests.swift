@@ -1,6 +1,7 @@
 import KubernetesAPI
 import KubernetesTesting
 import ManualTime
+import Synchronization
 import Testing
 import Timekeeping
 
@@ -76,6 +77,32 @@ import Timekeeping
       let kind = try await response["kind"]
       #expect(kind == "ConfigMap")
       #expect(server.requests.count == 3)
+    }
+  }
+
+  @Test(arguments: [APIRequest.Method.get, .post, .put, .patch, .delete])
+  func `every verb waits for Retry-After after a 429`(method: APIRequest.Method) async throws {
+    let clock = ManualClock()
+    let times = Mutex<[Duration]>([])
+    try await ScriptedServer.run { request, response in
+      times.withLock { $0.append(clock.now - clock.start) }
+      guard request.number < 5 else { return try await response.send(200) }
+      try await response.fail(429, headers: ["Retry-After": "2"])
+    } _: { server in
+      let client = makeClient(for: server, time: TimeSource(clock: clock))
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        group.addTask { try await client.send(APIRequest(method, "/")) }
+        group.addTask {
+          while !Task.isCancelled {
+            let due = clock.now + .seconds(2)
+            if clock.deadlines.contains(due) { clock.advance(to: due) }
+            await Task.yield()
+          }
+        }
+        try await group.next()
+        group.cancelAll()
+      }
+      #expect(times.withLock { $0 } == (0...5).map { .seconds(2 * $0) })
     }
   }
 
@@ -245,7 +272,7 @@ import Timekeeping
       #expect(server.requests.map(\.method) == ["GET", "GET", "POST", "PUT"])
       let error = try await captureError { try await client.get(kind, "a", namespace: "ns") }
       #expect(error.failure == .connection)
-      #expect(server.requests.count == 4 + APIClient.maximumAttempts)
+      #expect(server.requests.count == 4 + APIClient.maximumConnectionAttempts)
     }
   }
 

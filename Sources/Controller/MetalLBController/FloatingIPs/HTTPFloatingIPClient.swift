@@ -5,7 +5,6 @@ import KubernetesAPI
 import KubernetesClient
 import NIOCore
 import NIOHTTP1
-import NIOPosix
 import NIOSSL
 import Synchronization
 
@@ -55,37 +54,29 @@ final class HTTPFloatingIPClient: FloatingIPClient {
   private static let timeout = TimeAmount.seconds(10)
   private static let maximumBodySize = 16 * 1024
 
-  /// The name and the CAs that a client uses to verify the server's certificate.
+  /// The server of a client, and the CAs with which the client verifies it.
   private struct Trust: Hashable {
-    var name: String?
+    var url: String
     var caBundle: String?
   }
 
-  private let clients = Mutex<[Trust: HTTPClient]>([:])
+  private let clients = Mutex<[Trust: VerifyingHTTPClient]>([:])
 
-  deinit {
-    for client in clients.withLock({ $0 }).values { _ = client.shutdown() }
-  }
-
-  private func client(for trust: Trust, tls: TLSConfiguration) -> HTTPClient {
+  private func client(for trust: Trust, tls: TLSConfiguration) -> VerifyingHTTPClient {
     clients.withLock { clients in
       if let client = clients[trust] { return client }
-      var options = HTTPClient.Configuration(
-        redirectConfiguration: .disallow, timeout: .init(connect: .seconds(5)))
-      options.connectionPool.retryConnectionEstablishment = false
-      options.tlsConfiguration = tls
-      ServerNameCheck.require(trust.name, in: &options)
-      let client = HTTPClient(
-        eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: options)
+      let options = HTTPClient.Configuration(
+        tlsConfiguration: tls, redirectConfiguration: .disallow,
+        timeout: .init(connect: .seconds(5)))
+      let client = VerifyingHTTPClient(for: ConnectionProbe(url: trust.url), options: options)
       clients[trust] = client
       return client
     }
   }
 
   func send(_ call: FloatingIPRequest, to target: FloatingIPTarget) async -> FloatingIPResponse {
-    let probe = ConnectionProbe(url: target.url)
-    let trust = Trust(name: probe?.requiredName, caBundle: target.caBundle)
-    var tls = TLSConfiguration.makeClientConfiguration()
+    let trust = Trust(url: target.url, caBundle: target.caBundle)
+    var tls = TLSConfiguration.client
     do {
       var request = HTTPClientRequest(url: target.url)
       request.method = .POST
@@ -98,11 +89,13 @@ final class HTTPFloatingIPClient: FloatingIPClient {
           try NIOSSLCertificate.fromPEMBytes(Array(authorities.utf8)))
       }
       request.body = .bytes(ByteBuffer(bytes: try JSONEncoder().encode(call)))
-      let response = try await client(for: trust, tls: tls).execute(request, timeout: Self.timeout)
+      let response = try await client(for: trust, tls: tls).send {
+        try await $0.execute(request, timeout: Self.timeout)
+      }
       let body = try await response.body.collect(upTo: Self.maximumBodySize)
       return Self.parseResponse(statusCode: Int(response.status.code), body: Array(buffer: body))
     } catch {
-      let cause = await probe?.describe(error, tls: tls)
+      let cause = await ConnectionProbe(url: target.url)?.describe(error, tls: tls)
       return .failed(cause ?? error.plainText)
     }
   }
