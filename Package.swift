@@ -175,8 +175,8 @@ let groups: [[Target]] = [
         [
           "CompactCollections", "Timekeeping", "KubernetesAPI", "KubernetesClient",
           "KubernetesTesting", "LabCluster",
-          "ManualTime",
-          "SeededRandomness", logging, serviceLifecycle,
+          "ManualTime", "TestEnvironment",
+          "SeededRandomness", inMemoryLogging, logging, serviceLifecycle,
         ]),
       tests(
         "HTTPServing",

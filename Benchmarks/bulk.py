@@ -38,7 +38,7 @@ def clone(template, name):
 def store_services(plane, addresses, endpoints):
     """Writes Services named s0, s1 and so on, each with an EndpointSlice that contains `endpoints(number)`.
 
-    `addresses` maps the number of a Service to its load balancer address, or to None for the type ClusterIP.
+    `addresses` maps the number of a Service to its load balancer address, to "" if it is pending, or to None for the type ClusterIP.
     """
     body = new_object("v1", "Service", "x", labels={"app": "x"}, spec={"selector": {"app": "x"}, "ports": [{"port": 80}]})
     template = plane.api.request("POST", plane.api.path("Service"), body)
@@ -49,8 +49,9 @@ def store_services(plane, addresses, endpoints):
         name, cluster_ip = f"s{i}", f"10.96.{16 + i // 250}.{i % 250 + 1}"
         service = objects[f"services/specs/default/{name}"] = clone(template, name)
         service["spec"].update(clusterIP=cluster_ip, clusterIPs=[cluster_ip])
-        if address:
+        if address is not None:
             service["spec"].update(type="LoadBalancer", externalTrafficPolicy="Cluster", allocateLoadBalancerNodePorts=False)
+        if address:
             service["metadata"]["annotations"] = {
                 "metallb.io/ip-allocated-from-pool": "pool",
                 "metallb.io/last-addresses": f"default/{name}={address}",

@@ -202,7 +202,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
         var generator = SystemRandomNumberGenerator()
         let delay = backoff.delay(afterFailures: failures, using: &generator)
         do {
-          try await time.sleep(for: max(delay, min(error.retryAfter ?? .zero, .seconds(60))))
+          try await time.sleep(for: max(delay, error.retryDelay))
         } catch {
           return countDroppedEvent()
         }

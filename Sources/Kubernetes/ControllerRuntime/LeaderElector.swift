@@ -62,6 +62,8 @@ package final class LeaderElector: ServiceLifecycle.Service {
     var mayHoldLease = false
     /// Whether the API server has been unavailable since the last renewal.
     var hasSeenOutage = false
+    /// Opens when the Lease is written again.
+    var nextRenewal = Latch()
     /// Whether this process runs without an election, because access to Leases is forbidden.
     var runsWithoutElection = false
     /// Whether this process has been able to read the Lease. If so, a 403 response is treated as temporary.
@@ -117,6 +119,15 @@ package final class LeaderElector: ServiceLifecycle.Service {
   package func checkLeadership() throws(LeaderElectionError) {
     guard isLeader else { throw .notLeading(lease: lease) }
     guard !state.withLock(\.hasSeenOutage) else { throw .unconfirmed(lease: lease) }
+  }
+
+  /// Waits until ``checkLeadership()`` succeeds. Throws `CancellationError` on cancellation or graceful shutdown.
+  func waitUntilWritable() async throws {
+    while true {
+      let renewal = state.withLock(\.nextRenewal)
+      if (try? checkLeadership()) != nil { return }
+      try await cancelWhenGracefulShutdown { try await renewal.wait() }
+    }
   }
 
   /// The last known holder of the lease, or `nil` if there is none.
@@ -197,15 +208,17 @@ package final class LeaderElector: ServiceLifecycle.Service {
     var delay = timing.renewInterval
     while let deadline = state.withLock({ $0.election.leadershipDeadline }) {
       try await time.sleep(until: min(deadline, time.now.advanced(by: delay)))
-      guard time.now < deadline else { break }
-      let remaining = time.now.duration(to: deadline)
+      let start = time.now
+      guard start < deadline else { break }
+      let remaining = deadline - start
       do {
         // Cancel the renewal at the deadline, because leadership has been lost by then.
         guard try await time.withTimeout(remaining, { try await self.tryAcquireOrRenew() }) ?? true
         else { break }
         delay = timing.renewInterval
       } catch let error as KubernetesError {
-        delay = timing.retryPeriod
+        // The period starts with the attempt, so a timeout is retried immediately.
+        delay = max(timing.retryPeriod - (time.now - start), error.retryDelay)
         let isOutage = [.connection, .timeout, .serverError].contains(error.failure)
         if isOutage { state.withLock { $0.hasSeenOutage = true } }
         logger.warning(
@@ -265,11 +278,13 @@ package final class LeaderElector: ServiceLifecycle.Service {
       state.withLock { $0.election.loseLeadership() }
       return false
     }
-    state.withLock { state in
+    let renewal = state.withLock { state in
       state.lastWrittenLease = stored
       state.hasSeenOutage = false
       state.election.recordWrite(stored, sentAt: sentAt)
+      return exchange(&state.nextRenewal, with: Latch())
     }
+    renewal.open()
     return true
   }
 

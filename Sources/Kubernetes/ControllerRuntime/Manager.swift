@@ -12,7 +12,7 @@ package import Timekeeping
 ///
 /// Services and reconcilers start in the order in which they were added and stop in reverse order, so add
 /// dependencies first. The Lease is released last. A reconciler starts once the caches of its watches have synced, this
-/// process is the leader, and ``Reconciler/waitUntilReady()`` has returned.
+/// process is the leader, and ``Reconciler/waitUntilReady()`` has returned. It pauses while the leader must not write.
 package final class Manager: Service {
   /// How long to wait for optional sources after all required sources have synced.
   package static let optionalSyncTimeout = Duration.seconds(5)
@@ -111,7 +111,8 @@ package final class Manager: Service {
         for watch in watches where watch.requirement == .isolated { try await watch.waitForSync() }
         try await reconciler.waitUntilReady()
       },
-      reconcile: { [serialLock, onReconcile] key in
+      reconcile: { [elector, serialLock, onReconcile] key in
+        try await elector?.waitUntilWritable()
         let lockLatch = try await serialLock?.lock()
         var succeeded = false
         defer {

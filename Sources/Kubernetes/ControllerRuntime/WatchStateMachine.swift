@@ -26,7 +26,8 @@ internal import Timekeeping
 /// | 409, 429 | Retry after `Retry-After` or the backoff |
 /// | 429 while the server's watch cache initializes | Retry within milliseconds, without warnings, for about a second |
 /// | Timeout, malformed data | Resume from the last version after the backoff |
-/// | 5xx, broken connection | After the backoff, check the server's version, then resume or relist |
+/// | The connection of a healthy watch breaks, as after a load balancer's idle timeout | Check the server's version immediately, then resume or relist |
+/// | 5xx, other connection errors | After the backoff, check the server's version, then resume or relist |
 /// | The server cannot be reached to resume the watch | Relist after the backoff |
 /// | The server closed the watch | Resume from the last version immediately |
 /// | The watch is silent, or ends without any event | Check the server's version, then resume on a new connection or relist |
@@ -97,6 +98,10 @@ struct WatchStateMachine<R: KubernetesResource> {
     var version: String
     var openedAt: Instant?
     var hasReceivedEvent = false
+
+    func hasLasted(until now: Instant) -> Bool {
+      openedAt.map { now - $0 >= minimumWatchDuration } ?? false
+    }
   }
 
   /// The minimum lifetime of a healthy watch. A watch that closes sooner without delivering an event counts as a
@@ -106,8 +111,6 @@ struct WatchStateMachine<R: KubernetesResource> {
   static var timeoutMargin: Duration { .seconds(5) }
   /// How long a watch may be silent. A healthy watch gets a bookmark every minute.
   static var maximumSilence: Duration { .seconds(75) }
-  /// The longest `Retry-After` that is honored.
-  static var maximumRetryAfter: Duration { .seconds(300) }
 
   /// The backoff while the server initializes its watch cache, for example after a CRD is created. The server requests
   /// a delay of one second but needs only milliseconds.
@@ -189,6 +192,11 @@ struct WatchStateMachine<R: KubernetesResource> {
     case (.watching(let watching), .received(let watchEvent)):
       return handleEvent(watchEvent, watching, &generator)
     case (.watching(let watching), .failed(let error)):
+      if error.failure == .connection, watching.hasLasted(until: now) {
+        failureCount = 0
+        state = .checking(version: watching.version)
+        return [.report(error, retry: nil), .checkVersion]
+      }
       let isOutage = watching.openedAt == nil && error.failure == .connection
       return handleFailure(error, version: isOutage ? nil : watching.version, &generator)
     case (.watching(let watching), .watchEnded):
@@ -329,8 +337,7 @@ struct WatchStateMachine<R: KubernetesResource> {
   private mutating func handleWatchEnd(
     _ watching: WatchState, now: Instant, _ generator: inout some RandomNumberGenerator
   ) -> [Action] {
-    let duration = watching.openedAt.map { $0.duration(to: now) } ?? .zero
-    if watching.hasReceivedEvent || duration >= Self.minimumWatchDuration {
+    if watching.hasReceivedEvent || watching.hasLasted(until: now) {
       failureCount = 0
       if watching.hasReceivedEvent { return [startWatching(from: watching.version, &generator)] }
       state = .checking(version: watching.version)
@@ -369,10 +376,7 @@ struct WatchStateMachine<R: KubernetesResource> {
       let delay = Self.watchCacheBackoff.delay(afterFailures: failureCount, using: &generator)
       return [.report(error, retry: nil), .wait(delay)]
     }
-    var delay = backoff.delay(afterFailures: failureCount, using: &generator)
-    if let retryAfter = error.retryAfter {
-      delay = max(delay, min(retryAfter, Self.maximumRetryAfter))
-    }
+    let delay = max(backoff.delay(afterFailures: failureCount, using: &generator), error.retryDelay)
     let mayHaveRestarted = [.connection, .serverError].contains(error.failure)
     state =
       resume.map { mayHaveRestarted ? .waitingToCheck(version: $0) : .waitingToWatch(version: $0) }

@@ -18,7 +18,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   }
 
   private let state: Mutex<State>
-  private let time: TimeSource
+  let time: TimeSource
 
   /// Creates an empty queue.
   ///
@@ -47,11 +47,11 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
 
   /// Adds the key after its backoff delay, which doubles with each call until `forget(_:)`. Returns the delay.
   @discardableResult
-  func addRateLimited(_ key: Key) -> Duration {
+  func addRateLimited(_ key: Key, atLeast minimum: Duration = .zero) -> Duration {
     let now = time.now
     var delay = Duration.zero
     update { core in
-      delay = core.recordFailure(of: key)
+      delay = max(core.recordFailure(of: key), minimum)
       core.add(key, due: now.advanced(by: delay), priority: 0)
     }
     return delay

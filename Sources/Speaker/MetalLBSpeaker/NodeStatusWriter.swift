@@ -278,7 +278,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
         return state.failureCounts[subject, default: 0]
       }
       var generator = SystemRandomNumberGenerator()
-      let delay = Self.backoff.delay(afterFailures: failures, using: &generator)
+      let delay = max(
+        Self.backoff.delay(afterFailures: failures, using: &generator), error.retryDelay)
       reconciler.logger.warning(
         "reconcile failed",
         metadata: [

@@ -45,16 +45,18 @@ class Proxy(contextlib.ExitStack):
     """Forwards plain HTTP/1.1 requests. With `is_dry_run`, the API server checks all writes but does not store them.
 
     Each client has its own entry in `urls`, and in `requests` for their first lines. With `is_dry_run`, `attempts` has the first line
-    and the body of each write, and `writes` has the accepted ones.
+    and the body of each write, and `writes` has the accepted ones. Like a load balancer, the proxy closes a connection that has had no
+    traffic for `idle_timeout` seconds.
     """
 
-    def __init__(self, plane, clients, is_dry_run=False):
+    def __init__(self, plane, clients, is_dry_run=False, idle_timeout=None):
         super().__init__()
         self.disturbed_requests = 0
         self.requests = {name: [] for name in clients}
         self.attempts = {name: [] for name in clients}
         self.writes = {name: [] for name in clients}
         self._is_dry_run = is_dry_run
+        self._idle_timeout = idle_timeout
         # The first line of each open watch, by the function that ends the watch.
         self._watches = {name: {} for name in clients}
         # The client connections whose request the API server has not answered yet.
@@ -110,14 +112,22 @@ class Proxy(contextlib.ExitStack):
 
     async def _serve(self, name, reader, writer):
         opened = time.monotonic()
-        line = rule = action = server_writer = None
+        line = rule = action = server_writer = idle_timer = None
         writer.get_extra_info("socket").setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
         def is_frozen():
             return self._frozen_at.get(name, 0) > opened
 
+        def record_traffic():
+            nonlocal idle_timer
+            if idle_timer:
+                idle_timer.cancel()
+            if self._idle_timeout:
+                idle_timer = self._loop.call_later(self._idle_timeout, lambda: is_frozen() or writer.close())
+
         def send(data):
             if not is_frozen() and not writer.is_closing():
+                record_traffic()
                 writer.write(data)
 
         def disconnect_server():
@@ -159,6 +169,7 @@ class Proxy(contextlib.ExitStack):
                 head = await reader.readuntil(b"\r\n\r\n")
                 body = await reader.readexactly(_content_length(head) or 0)
                 line = head.split(b"\r\n")[0].decode()
+                record_traffic()
                 self.requests[name].append(line)
                 is_dry_run = self._is_dry_run and not line.startswith("GET")
                 if is_dry_run:
@@ -197,12 +208,12 @@ class Proxy(contextlib.ExitStack):
 
 
 @contextlib.contextmanager
-def running_controller(plane):
+def running_controller(plane, **options):
     """Runs a controller behind a proxy, and yields its process and the proxy."""
-    with Proxy(plane, ["controller"]) as proxy:
+    with Proxy(plane, ["controller"], **options) as proxy:
         kubeconfig = plane.write_kubeconfig("controller.kubeconfig", server=proxy.urls["controller"])
-        options = f"--namespace={NAMESPACE} --webhook-mode=disabled --port=0 --health-probe-port={free_ports(1)[0]}"
-        with plane.start("controller", ["metallb", "controller", *options.split()], {"KUBECONFIG": kubeconfig}) as process:
+        flags = f"--namespace={NAMESPACE} --webhook-mode=disabled --port=0 --health-probe-port={free_ports(1)[0]}"
+        with plane.start("controller", ["metallb", "controller", *flags.split()], {"KUBECONFIG": kubeconfig}) as process:
             yield process, proxy
 
 

@@ -146,7 +146,7 @@ class Cluster:
         self.plane = plane
         self.api = plane.api
         self.recorder = history.Recorder(plane.etcd_port)
-        self.proxy = plane.enter_context(Proxy(plane, CONTROLLERS + SPEAKERS))
+        self.proxy = plane.enter_context(Proxy(plane, CONTROLLERS + SPEAKERS, idle_timeout=8))
         self.processes = {}
         self.crashes = []
         self._server_lock = threading.Lock()

@@ -1,4 +1,7 @@
+import InMemoryLogging
+import KubernetesAPI
 import KubernetesClient
+import KubernetesTesting
 import Logging
 import ManualTime
 import ServiceLifecycle
@@ -51,6 +54,50 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       }
       while !queue.isIdle { await Task.yield() }
       #expect(queue.failureCount(for: "a") == 0)
+    }
+  }
+
+  @Test func `failed keys wait for Retry-After, and only the first ones cause a warning`()
+    async throws
+  {
+    let clock = ManualClock()
+    let log = InMemoryLogHandler()
+    let queue = WorkQueue<Int>(time: TimeSource(clock: clock))
+    let controller = Controller(
+      name: "test", queue: queue, logger: Logger(label: "test") { _ in log }
+    ) { _ in
+      throw KubernetesError(.tooManyRequests, retryAfter: .seconds(40))
+    }
+    for key in 0..<1000 { queue.add(key) }
+    try await withRunningController(controller) {
+      while queue.failureCount(for: 999) == 0 || clock.deadlines.isEmpty { await Task.yield() }
+      #expect(clock.deadlines.allSatisfy { $0 == clock.start + .seconds(40) })
+      #expect(log.entries.count { $0.level == .warning } == 20)
+    }
+  }
+
+  @Test func `workers that never suspend leave time for the requests on their thread`() async throws
+  {
+    let queue = WorkQueue<Int>()
+    let hasResponse = Latch()
+    // The workers stop by themselves, because nothing could interrupt them if the test fails.
+    let deadline = ContinuousClock.now + .seconds(60)
+    let controller = Controller(
+      name: "test", queue: queue,
+      concurrency: .init(workers: 16, executor: EventLoopTaskExecutor.shared), logger: noOpLogger
+    ) { _ in
+      hasResponse.isOpen || .now > deadline ? .done : .requeue(after: .zero)
+    }
+    for key in 0..<100 { queue.add(key) }
+    try await ScriptedServer.run { _, response in
+      try await response.send(200)
+    } _: { server in
+      try await withRunningController(controller) {
+        defer { hasResponse.open() }
+        while queue.count == 100 { await Task.yield() }
+        _ = try await APIClient(configuration: server.configuration).getJSON("/")
+        #expect(.now < deadline)
+      }
     }
   }
 

@@ -4,6 +4,7 @@ import KubernetesTesting
 import LabCluster
 import Logging
 import Synchronization
+import TestEnvironment
 import Testing
 
 @testable import ControllerRuntime
@@ -68,6 +69,16 @@ struct FaultInjectionTests {
     }
   }
 
+  private struct Writer: SingletonReconciler {
+    let trigger: Trigger
+    let write: @Sendable () -> Void
+
+    func reconcile() -> ReconcileResult {
+      write()
+      return .done
+    }
+  }
+
   @Test func `The leader does not write between an outage and its next renewal`() async throws {
     try await withTestCluster { cluster in
       let elector = LeaderElector(
@@ -77,14 +88,24 @@ struct FaultInjectionTests {
           duration: .seconds(45), renewDeadline: .seconds(30), retryPeriod: .milliseconds(50)),
         logger: noOpLogger)
       var mayWrite: Bool { (try? elector.checkLeadership()) != nil }
+      let manager = Manager(elector: elector, logger: noOpLogger)
+      let (results, result) = AsyncStream.makeStream(of: Bool.self)
+      let writer = Writer(trigger: manager.makeTrigger()) {
+        result.yield((try? elector.checkLeadership()) != nil)
+      }
+      manager.add(writer, name: "writer")
       try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { try await elector.run() }
+        group.addTask { try await manager.run() }
         try await elector.waitForLeadership()
         let outage = try cluster.inject(.status(500), ["leases"], .init(every: 1))
         while mayWrite { try await Task.sleep(for: .milliseconds(20)) }
         try #require(elector.isLeader)
+        // A reconcile waits for the renewal instead of failing.
+        writer.trigger.schedule()
+        let failures = outage.counts.affected
+        try await pollUntil("more renewals have failed") { outage.counts.affected > failures + 2 }
         outage.remove()
-        while !mayWrite { try await Task.sleep(for: .milliseconds(20)) }
+        #expect(await results.first { _ in true } == true)
         group.cancelAll()
       }
     }

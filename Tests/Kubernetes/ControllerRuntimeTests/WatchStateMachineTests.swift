@@ -310,6 +310,20 @@ private struct WatchDriver {
     #expect(server == "9" ? actions == [.list] : watchStartVersion(in: actions) == "10")
   }
 
+  @Test func `a load balancer's idle timeout causes no delay and no warning`() {
+    var driver = WatchDriver.watching()
+    let closed = KubernetesError(.connection)
+    for _ in 0..<5 {
+      #expect(
+        driver.step(.failed(closed), after: .seconds(50))
+          == [.report(closed, retry: nil), .checkVersion])
+      #expect(watchStartVersion(in: driver.step(.versionChecked(serverVersion: "10"))) == "10")
+      _ = driver.step(.watchOpened)
+    }
+    // A connection that breaks immediately is a failure.
+    #expect(driver.step(.failed(closed)).last == .wait(.seconds(1)))
+  }
+
   @Test func `an unreachable server leads to a list`() {
     var driver = WatchDriver.watching()
     _ = driver.step(.failed(KubernetesError(.connection)))
