@@ -7,83 +7,59 @@ import MetalLBAPI
 import OperatorPlanning
 import OperatorRendering
 
-/// Sends the requests for the lookups and steps of a `ReconcilePlan`.
-struct InstallationClient: Sendable {
+/// Sends the requests of a `Reconciliation` to the API server.
+struct InstallationClient: InstallationCluster, Sendable {
   let client: APIClient
   let objects: OwnedObjects
   let environment: OperatorEnvironment
   let recorder: EventRecorder
   let logger: Logger
 
-  /// Performs the plan's lookups, or its steps until one fails, and records the results in `snapshot`.
-  func perform(_ plan: ReconcilePlan, recordingIn snapshot: inout ReconcileSnapshot)
-    async throws
-  {
-    for lookup in plan.lookups {
-      do {
-        snapshot.lookupResults[lookup] = .success(try await read(lookup))
-      } catch let error as KubernetesError {
-        snapshot.lookupResults[lookup] = .failure(error)
-        // Do not wait for the remaining requests to time out as well.
-        if error.isTransient {
-          let remaining = plan.lookups.map { ($0, Result<Lookup.Response, _>.failure(error)) }
-          return snapshot.lookupResults.merge(remaining) { recorded, _ in recorded }
-        }
-      }
-    }
-    for step in plan.steps {
-      do {
-        try await perform(step)
-      } catch let error as KubernetesError {
-        snapshot.stepResults[step.key] = .failure(error)
-        return
-      }
-      snapshot.stepResults[step.key] = .success(())
-      snapshot.lastApplied = objects.lastApplied
-      snapshot.writeConflicts = objects.conflicts
-      try snapshot.setObject(objects.object(step.key), for: step.key)
-    }
+  func object(_ key: ObjectKey) async throws -> LiveObject? {
+    try await client.find(key.resource, key.name.name, namespace: key.name.namespace).map(
+      LiveObject.init)
   }
 
-  private func read(_ lookup: Lookup) async throws -> Lookup.Response {
-    var response = Lookup.Response()
-    switch lookup {
-    case .object(let key):
-      response.object = try await client.find(
-        key.resource, key.name.name, namespace: key.name.namespace
-      ).map(LiveObject.init)
-    case .pods(let selector):
-      response.pods = try await client.list(
-        Pod.self, namespace: environment.namespace, options: ListOptions(labelSelector: selector)
-      ).items
-    case .node(let name):
-      // The operator has permission to list Nodes, but not to get them.
-      response.node = try await client.list(
-        Node.self, options: ListOptions(fieldSelector: "metadata.name=\(name)")
-      ).items.first
-    case .daemonSets:
-      response.daemonSets = try await client.list(DaemonSet.self, namespace: environment.namespace)
-        .items
-    case .frrConfigurations(let namespace):
-      let objects = try await client.unlessAbsent(FRRConfiguration.resource) {
-        try await client.listSeparately(FRRConfiguration.self, namespace: namespace).objects
-      }
-      response.frrConfigurations = objects ?? []
-    case .clusterOwner:
-      var reader = ClusterInfo.Reader(client: client, environment: environment)
-      response.clusterOwner = try await reader.clusterOwner()
-    case .renderedPodAdmission(let pod, _):
-      _ = try await client.create(
-        pod.jsonValue(), Pod.resource, options: WriteOptions(dryRun: true))
-    case .storedPodAdmission(let pod):
-      _ = try await client.create(pod, Pod.resource, options: WriteOptions(dryRun: true))
-    }
-    return response
+  func pods(matching selector: String) async throws -> [Pod] {
+    try await client.list(
+      Pod.self, namespace: environment.namespace, options: ListOptions(labelSelector: selector)
+    ).items
   }
 
-  private func perform(_ step: ReconcileStep) async throws {
-    let key = step.key
-    switch step.action {
+  func node(_ name: String) async throws -> Node? {
+    // The operator has permission to list Nodes, but not to get them.
+    try await client.list(Node.self, options: ListOptions(fieldSelector: "metadata.name=\(name)"))
+      .items.first
+  }
+
+  func daemonSets() async throws -> [DaemonSet] {
+    try await client.list(DaemonSet.self, namespace: environment.namespace).items
+  }
+
+  func frrConfigurations(in namespace: String) async throws -> [FRRConfiguration] {
+    try await client.unlessAbsent(FRRConfiguration.resource) {
+      try await client.listSeparately(FRRConfiguration.self, namespace: namespace).objects
+    } ?? []
+  }
+
+  func clusterOwner() async throws -> OwnerReference? {
+    var reader = ClusterInfo.Reader(client: client, environment: environment)
+    return try await reader.clusterOwner()
+  }
+
+  func admit(pod: JSONValue) async throws {
+    _ = try await client.create(pod, Pod.resource, options: WriteOptions(dryRun: true))
+  }
+
+  func perform(_ write: ClusterWrite, updating snapshot: inout ReconcileSnapshot) async throws {
+    try await perform(write.action, on: write.key)
+    snapshot.lastApplied = objects.lastApplied
+    snapshot.writeConflicts = objects.conflicts
+    try snapshot.setObject(objects.object(write.key), for: write.key)
+  }
+
+  private func perform(_ action: ClusterWrite.Action, on key: ObjectKey) async throws {
+    switch action {
     case .apply(let object): try await objects.apply(object)
     case .prune(let object): try await objects.delete(object, key)
     case .delete(let uid, let reason): try await delete(key, uid: uid, reason: reason)
@@ -117,7 +93,7 @@ struct InstallationClient: Sendable {
     }
   }
 
-  private func delete(_ key: ObjectKey, uid: String?, reason: ReconcileStep.Deletion)
+  private func delete(_ key: ObjectKey, uid: String?, reason: ClusterWrite.Deletion)
     async throws
   {
     do {

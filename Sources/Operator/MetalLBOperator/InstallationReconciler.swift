@@ -12,8 +12,7 @@ import Timekeeping
 
 /// Reconciles the cluster with the MetalLB resource, and reports progress in the resource's status.
 ///
-/// Each reconcile takes a `ReconcileSnapshot`, computes a `ReconcilePlan` from it, and passes the plan to
-/// the ``InstallationClient``. All decisions are made in the plan.
+/// This type watches the cluster and takes the snapshots. All decisions are made in `Reconciliation`.
 final class InstallationReconciler: SingletonReconciler {
   let trigger: Trigger
   private let clusterInfo: ClusterInfoRefresher
@@ -134,22 +133,19 @@ final class InstallationReconciler: SingletonReconciler {
   }
 
   func reconcile() async throws -> ReconcileResult {
-    var snapshot = try makeSnapshot()
-    while true {
-      let plan = ReconcilePlan(snapshot)
-      snapshot.history = plan.history
-      history.withLock { $0 = plan.history }
-      logSkippedWrites(of: plan)
-      if plan.isFinal { return try await finish(plan) }
-      try await client.perform(plan, recordingIn: &snapshot)
-    }
+    let reconciliation = Reconciliation(
+      try makeSnapshot(), history: history.withLock { $0 }, cluster: client)
+    await reconciliation.run()
+    history.withLock { [next = reconciliation.history] in $0 = next }
+    try Task.checkCancellation()
+    logSkippedWrites(reconciliation.skippedWrites)
+    return try await report(reconciliation)
   }
 
   private func makeSnapshot() throws -> ReconcileSnapshot {
     var snapshot = ReconcileSnapshot(
       options: options.reconcile, cluster: clusterInfo.current, now: time.now,
       wallClock: time.wallClock)
-    snapshot.history = history.withLock { $0 }
     snapshot.metalLB = metalLBs.singleton
     snapshot.availability = objects.availability
     snapshot.addressPoolFailures = addressPoolReconciler.readFailures
@@ -174,25 +170,27 @@ final class InstallationReconciler: SingletonReconciler {
     return snapshot
   }
 
-  /// Reports the conditions of a final plan. The plan's failure takes precedence over a failed status update.
-  private func finish(_ plan: ReconcilePlan) async throws -> ReconcileResult {
-    if plan.snapshot.metalLB.isAbsent { metrics.recordDegraded(false) }
-    if let metalLB = plan.snapshot.metalLB.objectOrStandIn, let conditions = plan.conditions {
+  /// Reports the conditions. The reconciliation's own failure takes precedence over a failed status update.
+  private func report(_ reconciliation: Reconciliation) async throws -> ReconcileResult {
+    if reconciliation.snapshot.metalLB.isAbsent { metrics.recordDegraded(false) }
+    if let metalLB = reconciliation.snapshot.metalLB.objectOrStandIn,
+      let conditions = reconciliation.conditions
+    {
       // A failed node has its own alert, and must not hide later problems.
       let reason = conditions.problem?.reason
       metrics.recordDegraded(reason != nil && reason != .nodesNotReady)
       do {
         try await reporter.report(conditions, on: metalLB)
-      } catch let error where plan.failure != nil {
+      } catch let error where reconciliation.failure != nil {
         logger.debug("failed to update status", metadata: ["error": "\(error.plainText)"])
       }
     }
-    if let failure = plan.failure { throw failure }
-    return plan.requeueDelay.map { .requeue(after: $0) } ?? .done
+    if let failure = reconciliation.failure { throw failure }
+    return reconciliation.requeueDelay.map { .requeue(after: $0) } ?? .done
   }
 
-  private func logSkippedWrites(of plan: ReconcilePlan) {
-    for (key, reason) in plan.skippedWrites
+  private func logSkippedWrites(_ writes: [ObjectKey: String]) {
+    for (key, reason) in writes
     where skippedObjects.withLock({ $0.insert(key).inserted }) {
       logger.warning(
         "skipping an optional change", metadata: ["object": "\(key)", "reason": "\(reason)"])

@@ -22,7 +22,10 @@ struct ImagePull: Sendable {
 
   /// Determines the progress of the image pull. It compares the images that the operator applied, because admission
   /// policies can rewrite the images in stored objects.
-  init(_ snapshot: ReconcileSnapshot, runningSpeakers running: DaemonSet?) throws {
+  init(
+    _ snapshot: ReconcileSnapshot, runningSpeakers running: DaemonSet?,
+    in cluster: any InstallationCluster
+  ) async throws {
     let images = snapshot.environment.images
     let image = images.speaker.description
     // Upstream's image cannot be pre-pulled, because it has no idle command for the pull Pods to run.
@@ -46,7 +49,7 @@ struct ImagePull: Sendable {
     let begin =
       ManagedFields(pull.value).lastApplyTime(by: FieldManager.renderedObjects)
       ?? pull.metadata.creationTimestamp
-    let pods = try snapshot.pods(matching: "component=\(name)")
+    let pods = try await cluster.pods(matching: "component=\(name)")
       .filter { $0.metadata.annotations[AppliedImage.annotation, default: image] == image }
     // Select the container by name, because an admission policy can inject other containers.
     let states = pods.compactMap { $0.status?.containerStatuses?.first { $0.name == name }?.state }

@@ -53,32 +53,29 @@ package struct PodDiagnosis: Sendable {
 
   /// Diagnoses each workload that has made no progress for one diagnosis interval. The delay is necessary because Pods
   /// are also missing briefly during every rollout.
-  init(_ snapshot: ReconcileSnapshot, backend: BGPBackend) throws {
+  init(
+    _ snapshot: ReconcileSnapshot, backend: BGPBackend, previous: PodDiagnosis,
+    in cluster: any InstallationCluster
+  ) async throws {
     let now = snapshot.now
     let interval = snapshot.options.podDiagnosisInterval
     let workloads = (LiveWorkload.components(of: backend) + [ComponentName.speakerImage])
       .compactMap(snapshot.workload)
-    var lookups: [Lookup] = []
     for workload in workloads where !workload.isRolledOut || workload.misscheduledCount > 0 {
       var stall =
-        snapshot.history.podDiagnosis.stall(of: workload)
+        previous.stall(of: workload)
         ?? Stall(workload: workload, nextDiagnosisTime: now + interval)
       if workload.isGenerationObserved, now >= stall.nextDiagnosisTime {
         stall.workload = workload
-        do {
-          stall.rejection = try diagnoseRejection(&stall, in: snapshot)
-          stall.pods = try assessPods(of: workload, in: snapshot) ?? stall.pods
-        } catch let incomplete as ReconcileSnapshot.IncompleteError {
-          // Collect the lookups of all workloads, so that fewer plans are computed.
-          lookups += incomplete.lookups.filter { !lookups.contains($0) }
-        }
+        stall.rejection = try await diagnoseRejection(&stall, snapshot: snapshot, in: cluster)
+        stall.pods =
+          try await assessPods(of: workload, now: snapshot.wallClock, in: cluster) ?? stall.pods
         // Check less often if only nodes are down, which can last for days.
         let isSettled = workload.isRolledOut || stall.pods.isRolledOutOnReadyNodes
         stall.nextDiagnosisTime = now + interval * (isSettled ? 30 : 1)
       }
       stalls.append(stall)
     }
-    try snapshot.require(lookups)
   }
 
   /// Returns whether a workload is rolled out, ignoring the nodes that the last diagnosis found not to be ready.
@@ -104,35 +101,38 @@ package struct PodDiagnosis: Sendable {
   }
 
   /// Returns `nil` if the Pods or their nodes cannot be read. The status then still shows which workload is not ready.
-  private func assessPods(of workload: LiveWorkload, in snapshot: ReconcileSnapshot) throws
+  private func assessPods(
+    of workload: LiveWorkload, now: Timestamp, in cluster: any InstallationCluster
+  ) async throws
     -> PodAssessment?
   {
     let labels = (workload.template?.metadata.labels ?? [:]).map { "\($0.key)=\($0.value)" }
     do {
-      let pods = try snapshot.pods(matching: labels.sorted().joined(separator: ","))
+      let pods = try await cluster.pods(matching: labels.sorted().joined(separator: ","))
         .withoutLeftovers(of: workload)
       let suspects = Set(pods.filter { !$0.isServing }.compactMap { $0.spec?.nodeName })
         .sorted().prefix(Self.maximumNodeLookups)
-      try snapshot.require(suspects.map(Lookup.node))
-      let unreadyNodes = try suspects.filter {
-        try snapshot.response(to: .node($0)).node?.isReady != true
+      var unreadyNodes: Set<String> = []
+      for name in suspects {
+        if try await cluster.node(name)?.isReady != true { unreadyNodes.insert(name) }
       }
-      return PodAssessment(
-        workload, pods: pods, unreadyNodes: Set(unreadyNodes), now: snapshot.wallClock)
+      return PodAssessment(workload, pods: pods, unreadyNodes: unreadyNodes, now: now)
     } catch let error as KubernetesError where !error.affectsAllRequests {
       return nil
     }
   }
 
-  private mutating func diagnoseRejection(_ stall: inout Stall, in snapshot: ReconcileSnapshot)
-    throws -> String?
+  private mutating func diagnoseRejection(
+    _ stall: inout Stall, snapshot: ReconcileSnapshot, in cluster: any InstallationCluster
+  )
+    async throws -> String?
   {
     let workload = stall.workload
     guard !workload.hasAllPods,
       workload.key.resource == DaemonSet.resource || workload.podCreationFailure != nil,
       let pod = try samplePod(of: workload, in: snapshot)
     else { return nil }
-    let error = try snapshot.rejection(of: .storedPodAdmission(pod))
+    let error = try await cluster.rejection(ofPod: pod)
     if error == nil, stall.wasRejected { readmittedWorkloads.append(workload) }
     stall.wasRejected = error != nil
     // Treat server errors as rejections too, because an unavailable admission webhook causes a server error.

@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// The state that one ``ReconcilePlan`` passes to the next. It is lost when the operator restarts.
+/// The state that one ``Reconciliation`` passes to the next. It is lost when the operator restarts.
 package struct ReconcileHistory: Sendable {
   /// The owner of cluster-scoped objects, if it has been read again since the operator started.
   var clusterOwner: OwnerReference?

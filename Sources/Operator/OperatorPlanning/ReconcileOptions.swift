@@ -1,6 +1,6 @@
 package import OperatorRendering
 
-/// The options of the operator that a ``ReconcilePlan`` depends on.
+/// The options of the operator that a ``Reconciliation`` depends on.
 package struct ReconcileOptions: Sendable {
   package var environment: OperatorEnvironment
   /// Whether to restart webhook servers that have outdated TLS settings.

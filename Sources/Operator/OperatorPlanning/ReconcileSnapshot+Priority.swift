@@ -19,8 +19,9 @@ extension ReconcileSnapshot {
   /// the first Pod is created, and again whenever Pods are missing. A rejection is recorded in an annotation on the
   /// workload.
   func priorityAdmission(
-    of component: String, live: LiveWorkload?, input: RenderingInput
-  ) throws -> PriorityAdmission {
+    of component: String, live: LiveWorkload?, input: RenderingInput,
+    in cluster: any InstallationCluster
+  ) async throws -> PriorityAdmission {
     var current = live?.priorityAdmission ?? .unknown
     if case .classRejected = current {
       guard input.configuredPriorityClass(of: component) != nil else { return current }
@@ -40,15 +41,15 @@ extension ReconcileSnapshot {
     ]
     var pod = samplePod(for: best)
     guard fallbacks.contains(where: { samplePod(for: $0("")) != pod }),
-      let error = try rejection(of: .renderedPodAdmission(pod, attempt: 1))
+      let error = try await cluster.rejection(ofPod: pod.jsonValue())
     else { return best }
     guard !error.isRBACDenied else { return current }
     for fallback in fallbacks where !error.isTransient {
       let reduced = samplePod(for: fallback(""))
       guard reduced != pod else { continue }
-      if try rejection(of: .renderedPodAdmission(reduced, attempt: 1)) == nil {
+      if try await cluster.rejection(ofPod: reduced.jsonValue()) == nil {
         // Repeat the rejected dry run, in case it failed for an unrelated reason that has since been fixed.
-        guard let repeated = try rejection(of: .renderedPodAdmission(pod, attempt: 2)),
+        guard let repeated = try await cluster.rejection(ofPod: pod.jsonValue()),
           !repeated.isTransient
         else { break }
         return fallback(repeated.message)

@@ -3,17 +3,15 @@ package import KubernetesAPI
 package import MetalLBAPI
 package import OperatorRendering
 
-/// The input of a ``ReconcilePlan``: the state of the cluster during one reconcile.
+/// The state of the cluster as a ``Reconciliation`` sees it.
 ///
-/// The informers' caches are copied once. After that, the snapshot changes only by recording the results of the
-/// reconcile's own lookups and steps.
+/// The informers' caches are copied once. After that, the snapshot changes only through the reconciliation's own writes.
 package struct ReconcileSnapshot: Sendable {
   /// The operator's options. On OpenShift, their environment includes the cluster's current TLS settings.
   var options: ReconcileOptions
   var cluster: ClusterInfo
   var now: ContinuousClock.Instant
   var wallClock: Timestamp
-  package var history = ReconcileHistory()
 
   /// The MetalLB resource, even if it is being deleted.
   package var metalLB = Presence<MetalLB>.unknown(.notListed(MetalLB.resource))
@@ -51,10 +49,6 @@ package struct ReconcileSnapshot: Sendable {
   package var networkOperator: JSONValue?
   /// The configuration of OpenShift's network operator.
   package var network: JSONValue?
-
-  package var lookupResults: [Lookup: Result<Lookup.Response, KubernetesError>] = [:]
-  /// The results of the steps that this reconcile has performed.
-  package var stepResults: [ObjectKey: Result<Void, KubernetesError>] = [:]
 
   var environment: OperatorEnvironment { options.environment }
 
@@ -129,60 +123,5 @@ package struct ReconcileSnapshot: Sendable {
   /// Returns the operator's DaemonSet or Deployment with the given name.
   func workload(_ name: String) -> LiveWorkload? {
     daemonSets[name].map { LiveWorkload($0) } ?? deployments[name].map { LiveWorkload($0) }
-  }
-
-  /// Returns a MetalLB object, whether this operator or another installation created it.
-  func metalLBObject(_ kind: ResourceKind, _ name: String) throws -> LiveObject? {
-    try objects[key(kind, name)]
-      ?? storedObject(key(kind, name)).flatMap { $0.isMarkedAsMetalLB ? $0 : nil }
-  }
-
-  /// Returns a MetalLB object that another installation created. The label decides, because the cache can also lack this
-  /// operator's own objects.
-  func unmanagedObject(_ kind: ResourceKind, _ name: String) throws -> LiveObject? {
-    try metalLBObject(kind, name).flatMap { $0.metadata.labels[Inventory.label] == nil ? $0 : nil }
-  }
-
-  /// Returns the DaemonSet of the running speakers, whether this operator or a previous installation created it.
-  func runningSpeakers() throws -> DaemonSet? {
-    try daemonSets[ComponentName.speaker]
-      ?? metalLBObject(DaemonSet.resource, ComponentName.speaker)?.value.decode(DaemonSet.self)
-  }
-
-  /// Returns whether the operator manages the speakers' SCC on OpenShift, which the manifest for Kubernetes does not permit.
-  ///
-  /// An existing SCC remains in use if the operator loses its permissions, so that the speakers do not restart.
-  func managesSCC() throws -> Bool {
-    let key = key(SecurityContextConstraints.resource, ObjectName.speakerSecurityContextConstraints)
-    guard objects[key] == nil else { return true }
-    if case .failure(let error) = stepResults[key] { return !error.isRBACDenied }
-    do {
-      _ = try storedObject(key)
-      return true
-    } catch let error as KubernetesError where error.isRBACDenied {
-      return false
-    }
-  }
-
-  /// Returns the keys of the rendered objects whose names are taken by other applications' objects. An optional
-  /// object that cannot be read is not a conflict, but must not be applied either.
-  func nameConflicts(of rendered: [RenderedObject]) throws -> [ObjectKey] {
-    let new = rendered.filter {
-      objects[ObjectKey($0)] == nil && !unservedKinds.contains($0.resource)
-    }
-    // Optional objects come last, because a timeout also fails the remaining lookups.
-    let keys = new.map { ObjectKey($0) }
-    let ordered = keys.filter { !$0.isOptional } + keys.filter(\.isOptional)
-    try require(ordered.map { .object($0) })
-    return try new.compactMap { object in
-      let key = ObjectKey(object)
-      do {
-        return try storedObject(key)?.isReplaceable(by: object) == false ? key : nil
-      } catch let error as KubernetesError where key.isBestEffort && !error.isTransient {
-        return nil
-      } catch is KubernetesError where key.isOptional && !key.belongsToOperator {
-        return nil
-      }
-    }
   }
 }

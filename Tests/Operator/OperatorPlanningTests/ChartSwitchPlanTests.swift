@@ -13,7 +13,7 @@ struct ChartSwitchPlanTests {
   ])
   func `Only the controller waits for the controller of another chart`(
     name: String, variable: String, phase: String, waits: Bool
-  ) throws {
+  ) async throws {
     let fixture = PlanFixture()
     let labels = ["app.kubernetes.io/name": name, "app.kubernetes.io/component": "controller"]
     let pod: JSONValue = [
@@ -22,11 +22,11 @@ struct ChartSwitchPlanTests {
       "status": ["phase": .string(phase)],
     ]
     fixture.pods = [try pod.decode(Pod.self)]
-    try fixture.reconcile()
+    try await fixture.reconcile()
     #expect(fixture.speakers != nil)
     #expect((fixture[Deployment.resource, "controller"] == nil) == waits)
     #expect(fixture.message(.progressing).contains("Pod old") == waits)
     fixture.pods = []
-    try fixture.install()
+    try await fixture.install()
   }
 }

@@ -10,15 +10,15 @@ import Testing
 @Suite struct DiagnosisPlanTests {
   private let fixture = PlanFixture()
 
-  private func install(_ variant: RenderingVariant) throws {
+  private func install(_ variant: RenderingVariant) async throws {
     fixture.platform = variant.platform
     fixture.metalLB?.spec = variant.spec
-    try fixture.install()
+    try await fixture.install()
   }
 
   /// Reconciles now, and again when a diagnosis is due.
-  private func diagnose() throws {
-    try fixture.reconcile(after: #require(fixture.reconcile().requeueDelay) * 2)
+  private func diagnose() async throws {
+    try await fixture.reconcile(after: #require(fixture.reconcile().requeueDelay) * 2)
   }
 
   private static func podStatus(_ outcome: PodOutcome) -> JSONValue {
@@ -54,12 +54,12 @@ import Testing
   @Test(arguments: RenderingVariant.selected, RolloutFault.allCases)
   func `A replacement Pod that fails is reported with its cause, and then stalls the rollout`(
     variant: RenderingVariant, fault: RolloutFault
-  ) throws {
-    try install(variant)
+  ) async throws {
+    try await install(variant)
     // A new image first starts the image pull Pods. A new log level replaces the Pods of all other workloads.
     for isImagePull in [true, false] {
       fixture.restart(isImagePull ? ["SPEAKER_IMAGE": PlanFixture.newImage] : [:])
-      try fixture.update(isImagePull ? [:] : ["logLevel": "debug"])
+      try await fixture.update(isImagePull ? [:] : ["logLevel": "debug"])
       let workloads = fixture.workloads.filter { ($0.name.name == "speaker-image") == isImagePull }
       try #require(!workloads.isEmpty)
       func expectExplanation(in type: MetalLB.ConditionType) {
@@ -69,31 +69,33 @@ import Testing
         }
       }
       for workload in workloads { try inject(fault, into: workload) }
-      try diagnose()
+      try await diagnose()
       // The API server's rejection of a required Pod is final, so it stalls the rollout without a delay.
       expectExplanation(in: fault == .rejected && !isImagePull ? .progressing : .reconciling)
-      try fixture.reconcile(after: .seconds(600))
+      try await fixture.reconcile(after: .seconds(600))
       expectExplanation(in: .stalled)
       #expect(fixture.speakerPod?.containers?.first?.image == TestImages.own)
     }
-    try fixture.reportReady()
+    try await fixture.reportReady()
     #expect(fixture.isAvailable)
   }
 
-  @Test func `A Pod on a dead node does not keep the other nodes from being updated`() throws {
-    try fixture.install()
+  @Test func `A Pod on a dead node does not keep the other nodes from being updated`() async throws
+  {
+    try await fixture.install()
     fixture.unreadyNodes = ["dead"]
     try fixture.setPods(of: "speaker", on: ["a", "dead"], status: [:])
     try fixture.setStatus(of: "speaker", ["updatedNumberScheduled": 0, "numberReady": 1])
-    try diagnose()
-    try fixture.reconcile()
+    try await diagnose()
+    try await fixture.reconcile()
     let strategy = fixture[DaemonSet.resource, "speaker"]?.value[path: ["spec", "updateStrategy"]]
     #expect(strategy?[path: ["rollingUpdate", "maxUnavailable"]] == 2)
   }
 
   @Test(arguments: ["speaker", "controller"])
-  func `Only a DaemonSet counts as rolled out with a Pod on a dead node`(name: String) throws {
-    try fixture.install()
+  func `Only a DaemonSet counts as rolled out with a Pod on a dead node`(name: String) async throws
+  {
+    try await fixture.install()
     try fixture.setPods(of: name, on: ["a"], status: Self.podStatus(.ready))
     try fixture.setPods(of: name, on: ["dead"], status: [:])
     let workload = try #require(try fixture.snapshot().workload(name))
@@ -105,10 +107,10 @@ import Testing
   @Test(arguments: RenderingVariant.selected, [true, false])
   func `A dead node is reported, and does not fail a rollout`(
     variant: RenderingVariant, isTainted: Bool
-  ) throws {
-    try install(variant)
+  ) async throws {
+    try await install(variant)
     fixture.unreadyNodes = ["dead"]
-    func reportWorkingNode(_ outcome: PodOutcome) throws {
+    func reportWorkingNode(_ outcome: PodOutcome) async throws {
       let scheduled: JSONValue = isTainted ? 1 : 2
       for key in fixture.workloads {
         let name = key.name.name
@@ -124,11 +126,11 @@ import Testing
             "numberMisscheduled": isTainted ? 1 : 0,
           ])
       }
-      try diagnose()
+      try await diagnose()
     }
     for level in ["info", "debug"] {
-      try fixture.update(["logLevel": .string(level)])
-      try reportWorkingNode(.ready)
+      try await fixture.update(["logLevel": .string(level)])
+      try await reportWorkingNode(.ready)
       #expect(fixture.metalLB.map(RolloutHealth.init) == .current)
       #expect(fixture.isAvailable)
       #expect(fixture.active(.degraded)?.metalLBReason == .nodesNotReady)
@@ -138,8 +140,8 @@ import Testing
       #expect(pod.spec?.containers?.first?.args?.contains("--log-level=debug") == true)
     }
     // The dead node must not hide a failure on the other node.
-    try fixture.update(["speakerConfig": ["annotations": ["changed": "true"]]])
-    try reportWorkingNode(.unready)
+    try await fixture.update(["speakerConfig": ["annotations": ["changed": "true"]]])
+    try await reportWorkingNode(.unready)
     #expect(fixture.message(.reconciling).contains(PodOutcome.unready.rawValue))
   }
 
@@ -178,12 +180,12 @@ import Testing
   @Test(arguments: Leftover.allCases, ["controller", "speaker"])
   func `A Pod of an earlier revision does not hide why a rollout stalls`(
     leftover: Leftover, name: String
-  ) throws {
-    try fixture.install()
+  ) async throws {
+    try await fixture.install()
     try inject(.unschedulable, into: #require(fixture.workloads.first { $0.name.name == name }))
     try addPod(leftover, of: name)
     if leftover == .evictedFromDeadNode { fixture.unreadyNodes = ["0"] }
-    try diagnose()
+    try await diagnose()
     let message = fixture.message(.reconciling)
     #expect(message.contains("Pod \(name)-a cannot be scheduled"))
     #expect(!message.contains("Pod \(name)-0"))
@@ -194,46 +196,46 @@ import Testing
 
   @Test(arguments: [Leftover.evicted, .terminating, .crashing], ["controller", "speaker"])
   func `A Pod that has no replacement explains a stalled rollout`(leftover: Leftover, name: String)
-    throws
+    async throws
   {
-    try fixture.install()
+    try await fixture.install()
     try inject(.unready, into: #require(fixture.workloads.first { $0.name.name == name }))
     fixture.pods = []
     try addPod(leftover, of: name)
-    try diagnose()
+    try await diagnose()
     #expect(fixture.message(.reconciling).contains("Pod \(name)-0"))
   }
 
-  @Test func `A rollout without progress is reported until it finishes`() throws {
-    try fixture.reconcile()
-    try fixture.reconcile(after: .seconds(599))
+  @Test func `A rollout without progress is reported until it finishes`() async throws {
+    try await fixture.reconcile()
+    try await fixture.reconcile(after: .seconds(599))
     #expect(fixture.active(.degraded) == nil)
-    try fixture.reconcile(after: .seconds(1))
+    try await fixture.reconcile(after: .seconds(1))
     #expect(fixture.active(.degraded)?.reason == "ProgressDeadlineExceeded")
-    try fixture.reportReady()
+    try await fixture.reportReady()
     #expect(fixture.active(.degraded) == nil)
   }
 
-  @Test func `A Deployment's ReplicaFailure message appears in the MetalLB status`() throws {
-    try fixture.reconcile()
+  @Test func `A Deployment's ReplicaFailure message appears in the MetalLB status`() async throws {
+    try await fixture.reconcile()
     try inject(.rejected, into: ObjectKey(Deployment.resource, "controller"))
-    try diagnose()
+    try await diagnose()
     #expect(fixture.active(.degraded)?.reason == "PodsRejected")
     #expect(fixture.message(.degraded).contains("exceeded quota: pods"))
   }
 
-  @Test func `Pods that have only just gone missing are not reported as rejected`() throws {
-    try fixture.install()
+  @Test func `Pods that have only just gone missing are not reported as rejected`() async throws {
+    try await fixture.install()
     try inject(.rejected, into: ObjectKey(DaemonSet.resource, "speaker"))
-    try fixture.reconcile()
+    try await fixture.reconcile()
     #expect(!fixture.isAvailable)
     #expect(fixture.active(.stalled) == nil)
   }
 
-  @Test func `The scheduler's reason for a pending Pod is shown`() throws {
-    try fixture.reconcile()
+  @Test func `The scheduler's reason for a pending Pod is shown`() async throws {
+    try await fixture.reconcile()
     try inject(.unschedulable, into: ObjectKey(DaemonSet.resource, "speaker"))
-    try diagnose()
+    try await diagnose()
     #expect(fixture.message(.progressing).contains(PodOutcome.unschedulable.rawValue))
   }
 }

@@ -14,13 +14,13 @@ import Testing
     "waiting": ["reason": "ImagePullBackOff", "message": "not found"]
   ]
 
-  private func reportPull(_ state: JSONValue, on nodes: [String] = ["a", "b"]) throws {
+  private func reportPull(_ state: JSONValue, on nodes: [String] = ["a", "b"]) async throws {
     let status: JSONValue = [
       "name": "speaker-image", "image": "", "imageID": "", "ready": false, "restartCount": 0,
       "state": state,
     ]
     try fixture.setPods(of: "speaker-image", on: nodes, status: ["containerStatuses": [status]])
-    try fixture.reconcile()
+    try await fixture.reconcile()
   }
 
   @Test func `The operator waits for the new speaker image while nodes can still pull it`() {
@@ -63,14 +63,14 @@ import Testing
     }
   }
 
-  @Test func `Speakers restart with a new image once their nodes have it`() throws {
-    try fixture.install()
+  @Test func `Speakers restart with a new image once their nodes have it`() async throws {
+    try await fixture.install()
     fixture.restart(["SPEAKER_IMAGE": PlanFixture.newImage])
-    #expect(try fixture.reconcile().requeueDelay == .seconds(5))
+    #expect(try await fixture.reconcile().requeueDelay == .seconds(5))
     let pull = try fixture.snapshot().workload("speaker-image")
     #expect(pull?.template?.spec.containers?.map(\.image) == [PlanFixture.newImage])
     #expect(fixture.message(.progressing).hasPrefix("DaemonSet speaker-image"))
-    try reportPull(Self.imagePullFailure)
+    try await reportPull(Self.imagePullFailure)
     #expect(fixture.active(.degraded)?.reason == "ImageUnavailable")
     for text in [PlanFixture.newImage, "not found", "SPEAKER_IMAGE"] {
       #expect(fixture.message(.degraded).contains(text))
@@ -78,48 +78,50 @@ import Testing
     // The image is not rolled out even if no speaker is ready, as when the only speaker has been deleted.
     try fixture.setStatus(
       of: "speaker", ["currentNumberScheduled": 0, "numberReady": 0, "updatedNumberScheduled": 0])
-    try fixture.reconcile()
+    try await fixture.reconcile()
     #expect(fixture.message(.progressing).contains("DaemonSet speaker: 0/2"))
     #expect(fixture.speakerPod?.containers?.first?.image == TestImages.own)
-    try reportPull(["running": [:]])
+    try await reportPull(["running": [:]])
     #expect(fixture.speakerPod?.containers?.first?.image == PlanFixture.newImage)
     #expect(fixture[DaemonSet.resource, "speaker-image"] == nil)
   }
 
-  @Test func `Speakers restart with a warning if only some nodes pull the image in time`() throws {
-    try fixture.install()
+  @Test func `Speakers restart with a warning if only some nodes pull the image in time`()
+    async throws
+  {
+    try await fixture.install()
     fixture.restart(["SPEAKER_IMAGE": PlanFixture.newImage])
-    try fixture.reconcile()
-    try reportPull(["running": [:]], on: ["a"])
-    #expect(fixture.steps.isEmpty)
-    try fixture.reconcile(after: ImagePull.timeout)
-    #expect(fixture.steps.map(\.key.name.name) == ["metallb", "speaker", "speaker-image"])
+    try await fixture.reconcile()
+    try await reportPull(["running": [:]], on: ["a"])
+    #expect(fixture.writes.isEmpty)
+    try await fixture.reconcile(after: ImagePull.timeout)
+    #expect(fixture.writes.map(\.key.name.name) == ["metallb", "speaker", "speaker-image"])
   }
 
-  @Test func `The image is pulled only once while the speakers wait for frr-k8s`() throws {
-    try fixture.install()
+  @Test func `The image is pulled only once while the speakers wait for frr-k8s`() async throws {
+    try await fixture.install()
     fixture.restart(["SPEAKER_IMAGE": PlanFixture.newImage])
-    try fixture.update(["bgpBackend": "frr-k8s"])
+    try await fixture.update(["bgpBackend": "frr-k8s"])
     let pull = try #require(fixture[DaemonSet.resource, "speaker-image"])
-    try reportPull(["running": [:]])
-    try fixture.update(["logLevel": "debug"])
+    try await reportPull(["running": [:]])
+    try await fixture.update(["logLevel": "debug"])
     #expect(fixture[DaemonSet.resource, "speaker-image"]?.metadata.uid == pull.metadata.uid)
   }
 
   @Test(arguments: [BGPBackend.frr, .frrK8s])
   func `The objects of the old backend stay while the speakers wait for a new image`(
     backend: BGPBackend
-  ) throws {
-    try fixture.install(["bgpBackend": .string(backend.rawValue)])
+  ) async throws {
+    try await fixture.install(["bgpBackend": .string(backend.rawValue)])
     fixture.restart(["SPEAKER_IMAGE": PlanFixture.newImage])
-    try fixture.update(["bgpBackend": "native"])
+    try await fixture.update(["bgpBackend": "native"])
     #expect(fixture[DaemonSet.resource, "speaker-image"] != nil)
     #expect(fixture[ConfigMap.resource, "frr-startup"] != nil)
     #expect((fixture[DaemonSet.resource, "frr-k8s"] != nil) == (backend == .frrK8s))
   }
 
-  @Test func `No image is pulled in advance if no node runs a speaker`() throws {
-    try fixture.install()
+  @Test func `No image is pulled in advance if no node runs a speaker`() async throws {
+    try await fixture.install()
     try fixture.setStatus(
       of: "speaker",
       [
@@ -127,7 +129,7 @@ import Testing
         "updatedNumberScheduled": 0,
       ])
     fixture.restart(["SPEAKER_IMAGE": PlanFixture.newImage])
-    try fixture.reconcile()
+    try await fixture.reconcile()
     #expect(fixture[DaemonSet.resource, "speaker-image"] == nil)
     #expect(fixture.speakerPod?.containers?.first?.image == PlanFixture.newImage)
   }

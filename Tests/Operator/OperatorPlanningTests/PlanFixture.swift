@@ -6,11 +6,17 @@ import Testing
 
 @testable import OperatorPlanning
 
-/// Runs ``ReconcilePlan`` on objects in memory, without an API server.
+/// Runs a `Reconciliation` on objects in memory, without an API server.
 ///
-/// The fixture stores the object of each step unchanged. Admission, defaults and field ownership are tested with
+/// The fixture stores the object of each write unchanged. Admission, defaults and field ownership are tested with
 /// `OperatorFixture`.
 final class PlanFixture {
+  enum Read: Equatable {
+    case object(ObjectKey)
+    case pods, node, daemonSets, frrConfigurations, clusterOwner
+    case admission(JSONValue)
+  }
+
   static let namespace = "metallb-system"
   static let newImage = "example.org/metallb:v2"
 
@@ -22,15 +28,15 @@ final class PlanFixture {
   var objects: [ObjectKey: LiveObject] = [:]
   var pods: [Pod] = []
   var unreadyNodes: Set<String> = []
-  /// Returns the error with which a step fails, if any.
-  var stepError: (ReconcileStep) -> KubernetesError? = { _ in nil }
-  /// Returns the error with which a lookup fails, if any.
-  var lookupError: (Lookup) -> KubernetesError? = { _ in nil }
+  /// Returns the error with which a write fails, if any.
+  var writeError: (ClusterWrite) -> KubernetesError? = { _ in nil }
+  /// Returns the error with which a read fails, if any.
+  var readError: (Read) -> KubernetesError? = { _ in nil }
   /// Returns the message with which a Pod's dry run is rejected, if any.
   var podRejection: (Pod) -> String? = { _ in nil }
-  /// The steps and lookups of the last reconcile.
-  private(set) var steps: [ReconcileStep] = []
-  private(set) var lookups: [Lookup] = []
+  /// The requests of the last reconcile.
+  private(set) var writes: [ClusterWrite] = []
+  private(set) var reads: [Read] = []
   /// The reasons of all events about status changes.
   private(set) var events: [String] = []
   private var variables: [String: String] = [:]
@@ -55,7 +61,6 @@ final class PlanFixture {
       options: ReconcileOptions(environment: environment),
       cluster: ClusterInfo(platform: platform, apiServerPorts: [6443]), now: start + elapsed,
       wallClock: wallClock)
-    snapshot.history = history
     snapshot.metalLB = metalLB.map(Presence.present) ?? .absent
     snapshot.platformInfo = platformInfo
     for kind in unservedKinds { snapshot.availability[kind] = .notInstalled }
@@ -63,35 +68,20 @@ final class PlanFixture {
     return snapshot
   }
 
-  /// Advances the time, plans until the plan is final, and stores the conditions in ``metalLB``.
+  /// Advances the time, reconciles, and stores the conditions in ``metalLB``.
   ///
   /// - Parameter outdated: A snapshot to use instead of the current state, as if the informers lagged behind.
   @discardableResult
-  func reconcile(after delay: Duration = .zero, from outdated: ReconcileSnapshot? = nil) throws
-    -> ReconcilePlan
+  func reconcile(after delay: Duration = .zero, from outdated: ReconcileSnapshot? = nil)
+    async throws -> Reconciliation
   {
     elapsed += delay
-    steps = []
-    lookups = []
-    var snapshot = try outdated ?? snapshot()
-    var plan = ReconcilePlan(snapshot)
-    while !plan.isFinal {
-      snapshot.history = plan.history
-      lookups += plan.lookups
-      for lookup in plan.lookups { snapshot.lookupResults[lookup] = try result(of: lookup) }
-      for step in plan.steps {
-        if let error = stepError(step) {
-          snapshot.stepResults[step.key] = .failure(error)
-          break
-        }
-        try perform(step)
-        snapshot.stepResults[step.key] = .success(())
-        try snapshot.setObject(ownedObject(step.key), for: step.key)
-      }
-      plan = ReconcilePlan(snapshot)
-    }
-    history = plan.history
-    if let current = metalLB, let reported = plan.conditions {
+    writes = []
+    reads = []
+    let reconciliation = Reconciliation(try outdated ?? snapshot(), history: history, cluster: self)
+    await reconciliation.run()
+    history = reconciliation.history
+    if let current = metalLB, let reported = reconciliation.conditions {
       let previous = current.status?.conditions ?? []
       let conditions = reported.conditions(
         generation: current.metadata.generation, previous: previous, now: wallClock)
@@ -99,46 +89,66 @@ final class PlanFixture {
         \.reason)
       metalLB?.status = .init(conditions: conditions)
     }
-    return plan
+    return reconciliation
   }
+}
 
+extension PlanFixture: InstallationCluster {
   private func ownedObject(_ key: ObjectKey) -> LiveObject? {
     objects[key]?.metadata.labels[Inventory.label] == nil ? nil : objects[key]
   }
 
-  private func result(of lookup: Lookup) throws -> Result<Lookup.Response, KubernetesError> {
-    if let error = lookupError(lookup) { return .failure(error) }
-    var response = Lookup.Response()
-    switch lookup {
-    case .object(let key):
-      response.object =
-        try key.resource == MetalLB.resource
-        ? metalLB.map { try LiveObject($0.jsonValue()) } : objects[key]
-    case .pods(let selector):
-      response.pods = pods.filter { pod in
-        selector.split(separator: ",").allSatisfy { term in
-          pod.metadata.labels.contains { "\($0.key)=\($0.value)" == term }
-        }
+  private func record(_ read: Read) throws {
+    defer { reads.append(read) }
+    if let error = readError(read) { throw error }
+  }
+
+  func object(_ key: ObjectKey) throws -> LiveObject? {
+    try record(.object(key))
+    return try key.resource == MetalLB.resource
+      ? metalLB.map { try LiveObject($0.jsonValue()) } : objects[key]
+  }
+
+  func pods(matching selector: String) throws -> [Pod] {
+    try record(.pods)
+    return pods.filter { pod in
+      selector.split(separator: ",").allSatisfy { term in
+        pod.metadata.labels.contains { "\($0.key)=\($0.value)" == term }
       }
-    case .node(let name):
-      let condition: JSONValue = [
-        "type": "Ready", "status": unreadyNodes.contains(name) ? "Unknown" : "True",
-      ]
-      let node: JSONValue = [
-        "metadata": ["name": .string(name)], "status": ["conditions": [condition]],
-      ]
-      response.node = try node.decode(Node.self)
-    case .daemonSets: response.daemonSets = try list(in: Self.namespace)
-    case .frrConfigurations(let namespace): response.frrConfigurations = try list(in: namespace)
-    case .clusterOwner: break
-    case .renderedPodAdmission(let pod, _):
-      if let message = podRejection(pod) {
-        return .failure(KubernetesError(.forbidden, detail: message))
-      }
-    case .storedPodAdmission(let pod):
-      return try result(of: .renderedPodAdmission(pod.decode(Pod.self), attempt: 1))
     }
-    return .success(response)
+  }
+
+  func node(_ name: String) throws -> Node? {
+    try record(.node)
+    let condition: JSONValue = [
+      "type": "Ready", "status": unreadyNodes.contains(name) ? "Unknown" : "True",
+    ]
+    let node: JSONValue = [
+      "metadata": ["name": .string(name)], "status": ["conditions": [condition]],
+    ]
+    return try node.decode(Node.self)
+  }
+
+  func daemonSets() throws -> [DaemonSet] {
+    try record(.daemonSets)
+    return try list(in: Self.namespace)
+  }
+
+  func frrConfigurations(in namespace: String) throws -> [FRRConfiguration] {
+    try record(.frrConfigurations)
+    return try list(in: namespace)
+  }
+
+  func clusterOwner() throws -> OwnerReference? {
+    try record(.clusterOwner)
+    return nil
+  }
+
+  func admit(pod: JSONValue) throws {
+    try record(.admission(pod))
+    if let message = podRejection(try pod.decode(Pod.self)) {
+      throw KubernetesError(.forbidden, detail: message)
+    }
   }
 
   private func list<R: KubernetesResource>(in namespace: String) throws -> [R] {
@@ -147,17 +157,19 @@ final class PlanFixture {
     }
   }
 
-  private func perform(_ step: ReconcileStep) throws {
-    steps.append(step)
-    switch step.action {
-    case .apply(let object): objects[step.key] = try stored(object, replacing: objects[step.key])
-    case .prune, .delete: objects[step.key] = nil
-    case .installCRD(let definition): objects[step.key] = try LiveObject(definition)
-    case .createGossipSecret: try add(Secret(metadata: ObjectMeta(name: step.key.name.name)))
+  func perform(_ write: ClusterWrite, updating snapshot: inout ReconcileSnapshot) throws {
+    if let error = writeError(write) { throw error }
+    writes.append(write)
+    switch write.action {
+    case .apply(let object): objects[write.key] = try stored(object, replacing: objects[write.key])
+    case .prune, .delete: objects[write.key] = nil
+    case .installCRD(let definition): objects[write.key] = try LiveObject(definition)
+    case .createGossipSecret: try add(Secret(metadata: ObjectMeta(name: write.key.name.name)))
     case .adoptGossipSecret(let owner):
-      try set(["metadata", "ownerReferences"], of: step.key, to: JSONValue(encoding: [owner]))
+      try set(["metadata", "ownerReferences"], of: write.key, to: JSONValue(encoding: [owner]))
     case .enableFRRK8s, .retryPodCreation, .recordImagePullTimeout: break
     }
+    try snapshot.setObject(ownedObject(write.key), for: write.key)
   }
 
   private func stored(_ object: RenderedObject, replacing old: LiveObject?) throws -> LiveObject {
@@ -210,25 +222,25 @@ extension PlanFixture {
   func message(_ type: MetalLB.ConditionType) -> String { active(type)?.message ?? "" }
 
   /// Replaces the given top-level fields of the spec, and reconciles.
-  func update(_ fields: JSONObject) throws {
+  func update(_ fields: JSONObject) async throws {
     var spec = try JSONValue(encoding: metalLB?.spec ?? MetalLB.Spec())
     for (name, value) in fields { spec[name] = value }
     metalLB?.spec = try spec.decode(MetalLB.Spec.self)
     metalLB?.metadata.generation? += 1
-    try reconcile()
+    try await reconcile()
   }
 
   /// Updates the spec and finishes the rollout.
-  func install(_ fields: JSONObject = [:]) throws {
-    try update(fields)
-    try reportReady()
+  func install(_ fields: JSONObject = [:]) async throws {
+    try await update(fields)
+    try await reportReady()
     try #require(isAvailable)
   }
 
   /// Reports the named workloads as ready, or all workloads by default, and reconciles.
-  func reportReady(_ names: [String]? = nil) throws {
+  func reportReady(_ names: [String]? = nil) async throws {
     for name in names ?? workloads.map(\.name.name) { try setStatus(of: name) }
-    try reconcile()
+    try await reconcile()
   }
 
   /// Sets the status of a workload to that of a finished rollout on two nodes, except for the given fields.

@@ -15,18 +15,18 @@ import Testing
     fixture.podRejection = { $0.spec?.priorityClassName == nil ? nil : Self.rejectionMessage }
   }
 
-  @Test func `Speakers get their priority class if the namespace admits it`() throws {
-    let controller = try fixture.reconcile().snapshot.workload("controller")
+  @Test func `Speakers get their priority class if the namespace admits it`() async throws {
+    let controller = try await fixture.reconcile().snapshot.workload("controller")
     #expect(fixture.speakerPod?.priorityClassName == "system-node-critical")
     #expect(controller?.template?.spec.priorityClassName == "system-cluster-critical")
   }
 
   @Test func `If a quota forbids the class, MetalLB reports it and keeps running without it`()
-    throws
+    async throws
   {
     let annotation = PriorityAdmission.classRejectionAnnotation
     rejectPriorityClasses()
-    try fixture.reconcile()
+    try await fixture.reconcile()
     #expect(fixture.speakerPod?.priorityClassName == nil)
     #expect(fixture.speakers?.metadata.annotations[annotation] == Self.rejectionMessage)
     #expect(fixture.message(.platformSupported).contains(Self.rejectionMessage))
@@ -34,19 +34,19 @@ import Testing
     // admitted.
     fixture.podRejection = { _ in nil }
     fixture.restart()
-    try fixture.install()
+    try await fixture.install()
     #expect(fixture.speakerPod?.priorityClassName == nil)
-    try fixture.update(["speakerConfig": ["priorityClassName": "system-node-critical"]])
+    try await fixture.update(["speakerConfig": ["priorityClassName": "system-node-critical"]])
     #expect(fixture.speakerPod?.priorityClassName == "system-node-critical")
     #expect(fixture.speakers?.metadata.annotations[annotation] == nil)
   }
 
-  @Test func `Pods that a quota blocks later are recreated without the class`() throws {
-    try fixture.install()
+  @Test func `Pods that a quota blocks later are recreated without the class`() async throws {
+    try await fixture.install()
     #expect(fixture.speakerPod?.priorityClassName != nil)
     rejectPriorityClasses()
     try fixture.setStatus(of: "speaker", ["currentNumberScheduled": 1])
-    try fixture.reconcile()
+    try await fixture.reconcile()
     #expect(fixture.speakerPod?.priorityClassName == nil)
   }
 }

@@ -6,17 +6,17 @@ import Testing
 
 @testable import OperatorPlanning
 
-/// Tests the steps when there is no MetalLB resource.
+/// Tests the writes when there is no MetalLB resource.
 @Suite struct UninstallationPlanTests {
   private let fixture = PlanFixture()
 
   /// Installs MetalLB with as many kinds of objects as possible.
-  private func installEverything() throws {
+  private func installEverything() async throws {
     fixture.platform = .openshift
     fixture.metalLB?.spec = .init()
     fixture.metalLB?.spec?.extensions = .init(failover: .init(failedNodePods: .markNotReady))
     try fixture.addFRRConfigurations()
-    try fixture.install(["bgpBackend": "frr-k8s"])
+    try await fixture.install(["bgpBackend": "frr-k8s"])
   }
 
   private func expectUninstalled() throws {
@@ -24,32 +24,34 @@ import Testing
     #expect(fixture.frrConfigurations == ["metallb-mine"])
   }
 
-  @Test func `Uninstalling deletes the workloads, the frr-k8s webhook and the permissions`() throws
+  @Test func `Uninstalling deletes the workloads, the frr-k8s webhook and the permissions`()
+    async throws
   {
-    try installEverything()
+    try await installEverything()
     #expect(fixture[FRRK8sWebhook.resource, ObjectName.frrK8sWebhookConfiguration] != nil)
     for kind in [ClusterRoleBinding.resource, NodeFailure.policyBinding, NodeFailure.policy] {
       #expect(fixture[kind, "metallb-node-failure"] != nil)
     }
     fixture.metalLB = nil
-    try fixture.reconcile()
+    try await fixture.reconcile()
     #expect(
-      fixture.steps.prefix(2).map(\.key.resource) == [
+      fixture.writes.prefix(2).map(\.key.resource) == [
         FRRK8sWebhook.resource, ClusterRoleBinding.resource,
       ])
     try expectUninstalled()
   }
 
-  @Test func `Orphaned objects stay, in whichever order the informers observe the deletion`() throws
+  @Test func `Orphaned objects stay, in whichever order the informers observe the deletion`()
+    async throws
   {
-    try installEverything()
+    try await installEverything()
     let owned = try fixture.snapshot()
     var deleting = fixture.metalLB
     deleting?.metadata.deletionTimestamp = Timestamp(seconds: 1000)
     deleting?.metadata.finalizers = ["orphan"]
     fixture.metalLB = deleting
-    try fixture.reconcile()
-    #expect(fixture.steps.isEmpty)
+    try await fixture.reconcile()
+    #expect(fixture.writes.isEmpty)
 
     for key in fixture.objects.keys {
       try fixture.set(["metadata", "ownerReferences"], of: key, to: nil)
@@ -59,34 +61,34 @@ import Testing
     for var snapshot in [owned, try fixture.snapshot()] {
       for cached in [owned.metalLB.ifPresent, deleting, nil] {
         snapshot.metalLB = cached.map(Presence.present) ?? .absent
-        try fixture.reconcile(from: snapshot)
-        #expect(fixture.steps.isEmpty)
+        try await fixture.reconcile(from: snapshot)
+        #expect(fixture.writes.isEmpty)
       }
     }
 
     for key in fixture.workloads where ["controller", "speaker"].contains(key.name.name) {
       fixture.objects[key] = nil
     }
-    try fixture.reconcile()
+    try await fixture.reconcile()
     try expectUninstalled()
   }
 
-  @Test func `Obsolete objects from an earlier operator run are deleted at startup`() throws {
+  @Test func `Obsolete objects from an earlier operator run are deleted at startup`() async throws {
     try fixture.add(
       ConfigMap(
         metadata: ObjectMeta(
           name: "metallb-excludel2", labels: [Inventory.label: PlanFixture.namespace])))
     try fixture.add(ConfigMap(metadata: ObjectMeta(name: "somebody-elses")))
     fixture.metalLB = nil
-    try fixture.reconcile()
+    try await fixture.reconcile()
     #expect(fixture[ConfigMap.resource, "metallb-excludel2"] == nil)
     #expect(fixture[ConfigMap.resource, "somebody-elses"] != nil)
   }
 
   @Test(arguments: [true, false])
-  func `Uninstalling deletes the speakers' FRRConfigurations`(isWatched: Bool) throws {
+  func `Uninstalling deletes the speakers' FRRConfigurations`(isWatched: Bool) async throws {
     fixture.restart(TestImages.upstreamVariables)
-    try fixture.update([
+    try await fixture.update([
       "bgpBackend": "frr-k8s-external", "frrk8sConfig": ["namespace": "external"],
     ])
     try fixture.addFRRConfigurations(in: "external")
@@ -96,15 +98,15 @@ import Testing
       for key in fixture.workloads { fixture.objects[key] = nil }
       fixture.restart(["FRRK8S_EXTERNAL_NAMESPACE": "external"])
     }
-    try fixture.reconcile()
+    try await fixture.reconcile()
     try expectUninstalled()
   }
 
-  @Test func `FRRConfigurations of another installation's speakers are not deleted`() throws {
+  @Test func `FRRConfigurations of another installation's speakers are not deleted`() async throws {
     try fixture.addUnmanagedSpeakers(bgpType: "frr-k8s")
     try fixture.addFRRConfigurations()
     fixture.metalLB = nil
-    try fixture.reconcile()
+    try await fixture.reconcile()
     #expect(fixture.frrConfigurations.count == 3)
   }
 }

@@ -13,38 +13,41 @@ import Testing
   @Test(arguments: [
     ReadFailure.notListed(MetalLB.resource), .rejected(MetalLB.resource, forbidden),
   ])
-  func `A MetalLB resource that cannot be read is not uninstalled`(failure: ReadFailure) throws {
-    try fixture.install()
+  func `A MetalLB resource that cannot be read is not uninstalled`(failure: ReadFailure)
+    async throws
+  {
+    try await fixture.install()
     var snapshot = try fixture.snapshot()
     snapshot.metalLB = .unknown(failure)
-    try fixture.reconcile(from: snapshot)
-    #expect(fixture.steps.isEmpty)
+    try await fixture.reconcile(from: snapshot)
+    #expect(fixture.writes.isEmpty)
     #expect(fixture.isAvailable)
   }
 
   @Test(arguments: [DaemonSet.resource, Deployment.resource])
-  func `Workloads that cannot be listed are not taken over`(kind: ResourceKind) throws {
-    try fixture.install()
+  func `Workloads that cannot be listed are not taken over`(kind: ResourceKind) async throws {
+    try await fixture.install()
     var snapshot = try fixture.snapshot()
     snapshot.availability[kind] = .rejected(Self.forbidden)
     for key in fixture.workloads where key.resource == kind {
       try snapshot.setObject(nil, for: key)
     }
-    try fixture.reconcile(from: snapshot)
-    #expect(fixture.steps.isEmpty)
+    try await fixture.reconcile(from: snapshot)
+    #expect(fixture.writes.isEmpty)
     #expect(fixture.active(.degraded)?.metalLBReason == .unreadableInput)
   }
 
-  @Test func `An undecodable workload is reported with its field`() throws {
-    try fixture.install()
+  @Test func `An undecodable workload is reported with its field`() async throws {
+    try await fixture.install()
     let key = try #require(fixture.workloads.first)
     try fixture.set(["spec", "selector"], of: key, to: "text")
-    try fixture.reconcile()
-    #expect(fixture.steps.isEmpty)
+    try await fixture.reconcile()
+    #expect(fixture.writes.isEmpty)
     #expect(fixture.message(.degraded).contains("spec.selector"))
   }
 
-  @Test func `Settings stay as they were rendered while their sources cannot be read`() throws {
+  @Test func `Settings stay as they were rendered while their sources cannot be read`() async throws
+  {
     fixture.platform = .openshift
     var tls = OperatorEnvironment.TLSOptions()
     tls.minVersion = "VersionTLS13"
@@ -55,7 +58,7 @@ import Testing
     known.cluster.clusterOwner = owner
     known.cluster.operatorDeployment = owner
     known.setClusterTLS(.present(tls))
-    try fixture.reconcile(from: known)
+    try await fixture.reconcile(from: known)
 
     fixture.restart()
     var unknown = try fixture.snapshot()
@@ -63,16 +66,16 @@ import Testing
     unknown.cluster.isComplete = false
     unknown.cluster.areAPIServerPortsKnown = false
     unknown.setClusterTLS(.unknown(.rejected(TLSProfile.resource, Self.forbidden)))
-    try fixture.reconcile(from: unknown)
-    #expect(fixture.steps.map(\.key) == [])
+    try await fixture.reconcile(from: unknown)
+    #expect(fixture.writes.map(\.key) == [])
   }
 
-  @Test func `FRRConfigurations stay while other speakers cannot be ruled out`() throws {
+  @Test func `FRRConfigurations stay while other speakers cannot be ruled out`() async throws {
     try fixture.addFRRConfigurations()
     fixture.metalLB = nil
     var snapshot = try fixture.snapshot()
     snapshot.hasScannedDaemonSets = false
-    try fixture.reconcile(from: snapshot)
+    try await fixture.reconcile(from: snapshot)
     #expect(fixture.frrConfigurations.count == 3)
   }
 }

@@ -12,7 +12,7 @@ import OperatorRendering
 /// the first speaker of the new backend starts. The cleanup always runs when there is no MetalLB resource.
 ///
 /// While the backend uses frr-k8s, the operator deletes the objects of nodes that should no longer have a speaker.
-extension ReconcilePlan {
+extension Reconciliation {
   private static let speakerSelector = "app=metallb,component=speaker"
 
   /// Whether another installation may have speakers, which may own FRRConfigurations with the same names.
@@ -22,9 +22,9 @@ extension ReconcilePlan {
 
   /// Records the namespaces that need to be cleaned up, and deletes the speakers' FRRConfigurations now if they must be
   /// gone before the rollout.
-  mutating func prepareFRRConfigurations(
+  func prepareFRRConfigurations(
     for metalLB: MetalLB, backend: BGPBackend, replacing speakers: DaemonSet?
-  ) throws {
+  ) async throws {
     recordNamespace(of: speakers)
     if let target = environment.frrK8sNamespace(
       of: metalLB.spec ?? MetalLB.Spec(), backend: backend)
@@ -33,76 +33,76 @@ extension ReconcilePlan {
     }
     let startsUpstreamSpeakers = environment.images.areUpstreamImages && metalLB.runsSpeakers
     if startsUpstreamSpeakers, !backend.usesFRRConfigurations {
-      try cleanUpNamespaces(isFinal: false)
+      try await cleanUpNamespaces(isFinal: false)
     }
   }
 
   /// Deletes the FRRConfigurations that no speaker maintains anymore. Otherwise, frr-k8s would advertise their last
   /// routes indefinitely.
-  mutating func removeUnusedFRRConfigurations(
+  func removeUnusedFRRConfigurations(
     for metalLB: MetalLB, backend: BGPBackend, isRolledOut: Bool
-  ) throws {
+  ) async throws {
     if let namespace = environment.frrK8sNamespace(
       of: metalLB.spec ?? MetalLB.Spec(), backend: backend)
     {
       guard !mayHaveOtherSpeakers else { return }
-      let nodes = try speakerNodes()
+      let nodes = try await speakerNodes()
       if let nodes, nodes != history.speakerNodes {
-        try deleteSpeakerConfigurations(in: namespace, keeping: Set(nodes.map { "metallb-\($0)" }))
+        try await deleteSpeakerConfigurations(
+          in: namespace, keeping: Set(nodes.map { "metallb-\($0)" }))
       }
-      if steps.isEmpty { history.speakerNodes = nodes }
+      history.speakerNodes = nodes
       return
     }
     let reliesOnOtherSpeakers = mayHaveOtherSpeakers && !metalLB.runsSpeakers
     guard isRolledOut, !reliesOnOtherSpeakers, !backend.usesFRRConfigurations else { return }
-    let isFinal = try metalLB.runsSpeakers || snapshot.pods(matching: Self.speakerSelector).isEmpty
-    try cleanUpNamespaces(isFinal: isFinal)
+    let isFinal =
+      try await metalLB.runsSpeakers ? true : cluster.pods(matching: Self.speakerSelector).isEmpty
+    try await cleanUpNamespaces(isFinal: isFinal)
     if !isFinal { requeue(after: pollInterval) }
   }
 
   /// Deletes the speakers' FRRConfigurations when there is no MetalLB resource.
-  mutating func removeFRRConfigurations(ofUninstalled speakers: DaemonSet?) throws {
+  func removeFRRConfigurations(ofUninstalled speakers: DaemonSet?) async throws {
     let isManaged = speakers?.metadata.ownerReferences.contains { $0.kind == "MetalLB" } ?? true
     guard isManaged, !mayHaveOtherSpeakers else { return }
     recordNamespace(of: speakers)
     // If the speakers were deleted before the operator started, only the environment specifies their namespace.
     if let external = environment.externalFRRK8sNamespace { history.frrNamespaces.insert(external) }
-    guard steps.isEmpty else { return }
-    let isFinal = try snapshot.pods(matching: Self.speakerSelector).isEmpty
-    try cleanUpNamespaces(isFinal: isFinal)
+    let isFinal = try await cluster.pods(matching: Self.speakerSelector).isEmpty
+    try await cleanUpNamespaces(isFinal: isFinal)
     if !isFinal { requeue(after: shortPollInterval) }
   }
 
   /// Records the namespace in which the speakers create FRRConfigurations, if they use frr-k8s.
-  private mutating func recordNamespace(of speakers: DaemonSet?) {
+  private func recordNamespace(of speakers: DaemonSet?) {
     guard let speakers, BGPBackend(speaker: speakers)?.usesFRRConfigurations == true else { return }
     recordNamespace(Self.frrK8sNamespace(of: speakers) ?? environment.namespace)
   }
 
-  private mutating func recordNamespace(_ namespace: String) {
+  private func recordNamespace(_ namespace: String) {
     history.frrNamespaces.insert(namespace)
     history.cleanFRRNamespaces.remove(namespace)
   }
 
   /// - Parameter isFinal: Whether the last speaker that could create an FRRConfiguration has exited.
-  private mutating func cleanUpNamespaces(isFinal: Bool) throws {
+  private func cleanUpNamespaces(isFinal: Bool) async throws {
     // The operator's namespace may contain objects from before a restart.
     let namespaces = history.frrNamespaces.union([environment.namespace])
     for namespace in namespaces.subtracting(history.cleanFRRNamespaces).sorted() {
-      try deleteSpeakerConfigurations(in: namespace)
+      try await deleteSpeakerConfigurations(in: namespace)
     }
-    if isFinal, steps.isEmpty { history.cleanFRRNamespaces = namespaces }
+    if isFinal { history.cleanFRRNamespaces = namespaces }
   }
 
-  private mutating func deleteSpeakerConfigurations(
+  private func deleteSpeakerConfigurations(
     in namespace: String, keeping names: Set<String> = []
-  ) throws {
+  ) async throws {
     do {
-      let objects = try snapshot.response(to: .frrConfigurations(namespace: namespace))
-        .frrConfigurations
+      let objects = try await cluster.frrConfigurations(in: namespace)
       for object in objects where object.isWrittenBySpeaker && !names.contains(object.metadata.name)
       {
-        try delete(object, .unusedFRRConfiguration)
+        try await delete(object, .unusedFRRConfiguration)
       }
     } catch let error as KubernetesError where error.isForbidden {
       skippedWrites[ObjectKey(FRRConfiguration.resource, "metallb-*", namespace: namespace)] =
@@ -114,11 +114,11 @@ extension ReconcilePlan {
   ///
   /// Returns `nil` while the DaemonSet lacks a Pod, because a node whose speaker is being replaced cannot be
   /// distinguished from a node that should have no speaker.
-  private func speakerNodes() throws -> Set<String>? {
+  private func speakerNodes() async throws -> Set<String>? {
     guard let workload = snapshot.workload(ComponentName.speaker),
       workload.isGenerationObserved
     else { return nil }
-    let active = try snapshot.pods(matching: Self.speakerSelector).filter { !$0.hasExited }
+    let active = try await cluster.pods(matching: Self.speakerSelector).filter { !$0.hasExited }
     let nodes = Set(active.compactMap(\.daemonNode))
     return nodes.count == workload.desiredCount + workload.misscheduledCount ? nodes : nil
   }

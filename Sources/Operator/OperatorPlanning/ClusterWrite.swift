@@ -2,9 +2,8 @@ package import KubernetesAPI
 package import MetalLBAPI
 package import OperatorRendering
 
-/// One write in a ``ReconcilePlan``.
-package struct ReconcileStep: Sendable, Hashable {
-  /// The object that the step affects.
+/// A change that a ``Reconciliation`` makes to one object.
+package struct ClusterWrite: Sendable, Hashable {
   package var key: ObjectKey
   package var action: Action
 

@@ -3,9 +3,9 @@ import KubernetesAPI
 import MetalLBAPI
 import OperatorRendering
 
-extension ReconcilePlan {
+extension Reconciliation {
   /// Sets the conditions of the MetalLB resource.
-  mutating func report(
+  func report(
     _ metalLB: MetalLB, rollout: RolloutState? = nil, problem: MetalLBConditions.Problem?,
     fieldWarnings: [MetalLBValidation.Warning] = []
   ) {
@@ -20,15 +20,16 @@ extension ReconcilePlan {
       isPlatformKnown: snapshot.isPlatformKnown)
   }
 
-  /// Determines the progress of the workloads, adds the steps that depend on it, and sets the conditions.
-  mutating func assess(_ rollout: Rollout, restart: RestartStatus) throws {
+  /// Determines the progress of the workloads, makes the changes that depend on it, and sets the conditions.
+  func assess(_ rollout: Rollout, restart: RestartStatus) async throws {
     let metalLB = rollout.input.metalLB
     let backend = rollout.input.backend
-    let diagnosis = try PodDiagnosis(snapshot, backend: backend)
+    let diagnosis = try await PodDiagnosis(
+      snapshot, backend: backend, previous: history.podDiagnosis, in: cluster)
     for workload in diagnosis.readmittedWorkloads {
-      try add(.retryPodCreation(token: workload.metadata.resourceVersion ?? ""), for: workload.key)
+      try await write(
+        .retryPodCreation(token: workload.metadata.resourceVersion ?? ""), to: workload.key)
     }
-    guard steps.isEmpty else { return }
     history.podDiagnosis = diagnosis
 
     let nameConflict = MetalLBConditions.Problem.nameConflict(rollout.nameConflicts)
@@ -38,12 +39,12 @@ extension ReconcilePlan {
           + [rollout.controllerHold, rollout.speakerHold?.rawValue].compactMap(\.self))
     let explained = progress.addingCauses(
       diagnosis.causes + diagnosis.unreadyNodes.map { "node \($0) is not ready" })
-    let problem = try installationProblem(of: rollout)
+    let problem = try await installationProblem(of: rollout)
     let inactiveOption = NodeFailure.unsupportedReason(for: rollout.input).map {
       MetalLBValidation.Warning(reason: .nodeFailureUnavailable, message: $0)
     }
     let areSpeakersUpdated = progress.isRolledOut || !metalLB.runsSpeakers
-    try removeUnusedFRRConfigurations(
+    try await removeUnusedFRRConfigurations(
       for: metalLB, backend: backend,
       isRolledOut: areSpeakersUpdated && nameConflict?.effect != .blocksRollout)
     let conflict = conflictProblem()
@@ -117,7 +118,7 @@ extension ReconcilePlan {
   /// - Parameters:
   ///   - progress: The state without its causes. A new cause, such as a longer restart delay, is not progress.
   ///   - explained: The state with its causes.
-  private mutating func progressDeadlineProblem(
+  private func progressDeadlineProblem(
     for metalLB: MetalLB, progress: RolloutState, explained: RolloutState
   )
     -> MetalLBConditions.Problem?
@@ -137,7 +138,7 @@ extension ReconcilePlan {
   }
 
   /// Returns the first problem that keeps the installation from matching the MetalLB resource, if any.
-  private mutating func installationProblem(of rollout: Rollout) throws -> MetalLBConditions
+  private func installationProblem(of rollout: Rollout) async throws -> MetalLBConditions
     .Problem?
   {
     let backend = rollout.input.backend
@@ -147,7 +148,7 @@ extension ReconcilePlan {
     if case .failed(let reason) = rollout.imagePull {
       return .init(reason: .imageUnavailable, message: reason)
     }
-    if backend == .frrK8sExternal, let problem = try enableFRRK8sInNetworkOperator() {
+    if backend == .frrK8sExternal, let problem = try await enableFRRK8sInNetworkOperator() {
       return problem
     }
     let requiredKinds = rollout.unknownKinds.sorted().filter {

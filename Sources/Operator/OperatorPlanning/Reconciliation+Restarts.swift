@@ -2,7 +2,7 @@ import KubernetesAPI
 import MetalLBAPI
 import OperatorRendering
 
-extension ReconcilePlan {
+extension Reconciliation {
   struct RestartStatus: Sendable, Hashable {
     /// A description of each workload that still has stale Pods.
     var pendingRestarts: [String] = []
@@ -26,12 +26,12 @@ extension ReconcilePlan {
   /// It deletes the Pods instead of changing their template, because a template change would make a DaemonSet replace all
   /// of its unready Pods at the same time.
   /// API errors are returned in the status instead of being thrown, so that they do not block other changes.
-  mutating func restartStalePods() throws -> RestartStatus {
+  func restartStalePods() async throws -> RestartStatus {
     var status = RestartStatus()
     guard snapshot.serviceAccounts != nil else { return status }
     for workload in workloads() {
       do {
-        try restartStalePods(of: workload, status: &status)
+        try await restartStalePods(of: workload, status: &status)
       } catch let error as KubernetesError {
         requeue(after: shortPollInterval)
         status.problem = .init(
@@ -43,15 +43,14 @@ extension ReconcilePlan {
     return status
   }
 
-  private mutating func restartStalePods(of workload: Workload, status: inout RestartStatus) throws
-  {
+  private func restartStalePods(of workload: Workload, status: inout RestartStatus) async throws {
     let namespace = environment.namespace
     let account = snapshot.serviceAccounts?.first {
       $0.metadata.name == workload.serviceAccountName
     }
     let uid = account?.metadata.uid ?? ""
     guard history.checkedAccountUIDs[workload.description] != uid else { return }
-    let pods = try snapshot.pods(matching: workload.labelSelector)
+    let pods = try await cluster.pods(matching: workload.labelSelector)
       .filter { $0.spec?.serviceAccountName == workload.serviceAccountName }
     guard let account else {
       guard !pods.isEmpty else {
@@ -82,7 +81,7 @@ extension ReconcilePlan {
       """)
     // Poll, because the operator does not watch Pods.
     requeue(after: shortPollInterval)
-    for pod in stale.podsToDelete { try delete(pod, .stalePod) }
+    for pod in stale.podsToDelete { try await delete(pod, .stalePod) }
     if workload.isSpeaker { status.pausesSpeakerRollout = stale.isProgressing }
   }
 
@@ -117,26 +116,26 @@ extension ReconcilePlan {
   /// Deployment replaces them.
   ///
   /// - Returns: The key of the ConfigMap if another application's object has its name, and otherwise nothing.
-  mutating func applyWebhookServerSettings() throws -> [ObjectKey] {
+  func applyWebhookServerSettings() async throws -> [ObjectKey] {
     let stored = snapshot.objects[snapshot.key(ConfigMap.resource, ObjectName.tlsConfigMap)]
     let storedOwner = snapshot.cluster.isComplete ? nil : stored?.metadata.ownerReferences.first
     let rendered = try TLSSettings.configMap(
       environment.tls, namespace: environment.namespace,
       owner: snapshot.cluster.operatorDeployment ?? storedOwner)
-    let conflicts = try snapshot.nameConflicts(of: [rendered])
+    let conflicts = try await nameConflicts(of: [rendered])
     guard conflicts.isEmpty else { return conflicts }
-    try apply(rendered)
-    guard snapshot.options.restartsWebhookServers, steps.isEmpty,
+    try await apply(rendered)
+    guard snapshot.options.restartsWebhookServers,
       let changed = snapshot.objects[ObjectKey(rendered)].flatMap(Self.lastChangeTime),
       changed != history.handledTLSChange
     else { return [] }
-    for pod in try snapshot.pods(matching: WebhookServerPods.selector) {
+    for pod in try await cluster.pods(matching: WebhookServerPods.selector) {
       let isOutdated = pod.metadata.creationTimestamp.map { $0 <= changed } ?? false
       if isOutdated, pod.metadata.deletionTimestamp == nil {
-        try delete(pod, .outdatedWebhookServer)
+        try await delete(pod, .outdatedWebhookServer)
       }
     }
-    if steps.isEmpty { history.handledTLSChange = changed }
+    history.handledTLSChange = changed
     return []
   }
 

@@ -6,19 +6,20 @@ import OperatorRendering
 ///
 /// These objects have no inventory label, so they are looked up by name. The cleanup runs once each time the operator starts. It
 /// checks that each object belongs to MetalLB, because users may have objects with the same names.
-extension ReconcilePlan {
+extension Reconciliation {
   /// Returns the reason to leave another installation's workloads unchanged, or `nil` if the operator may proceed.
-  func takeoverProblem(for metalLB: MetalLB, backend: BGPBackend) throws -> MetalLBConditions
+  func takeoverProblem(for metalLB: MetalLB, backend: BGPBackend) async throws -> MetalLBConditions
     .Problem?
   {
     guard metalLB.metadata.annotations[WorkloadTakeover.forceAnnotation] != "true" else {
       return nil
     }
-    let speaker = try unmanagedWorkload(DaemonSet.resource, ComponentName.speaker)
-    let controller = try unmanagedWorkload(Deployment.resource, ComponentName.controller)
+    let speaker = try await unmanagedWorkload(DaemonSet.resource, ComponentName.speaker)
+    let controller = try await unmanagedWorkload(Deployment.resource, ComponentName.controller)
     guard speaker != nil || controller != nil else { return nil }
-    let configMap = try speaker?.excludedInterfacesConfigMap.flatMap {
-      try snapshot.storedObject(snapshot.key(ConfigMap.resource, $0))
+    var configMap: LiveObject?
+    if let name = speaker?.excludedInterfacesConfigMap {
+      configMap = try await storedObject(snapshot.key(ConfigMap.resource, name))
     }
     var takeover = try WorkloadTakeover(
       of: [speaker, controller].compactMap(\.self),
@@ -27,7 +28,7 @@ extension ReconcilePlan {
         metalLB: metalLB, environment: environment, platform: snapshot.cluster.platform,
         backend: backend))
     if speaker != nil {
-      takeover.recordImageDowngrades(in: try snapshot.response(to: .daemonSets).daemonSets)
+      takeover.recordImageDowngrades(in: try await cluster.daemonSets())
     }
     guard !takeover.lostSettings.isEmpty else { return nil }
     let settings = takeover.lostSettings.map(\.description).joined(separator: "; ")
@@ -41,12 +42,11 @@ extension ReconcilePlan {
   }
 
   /// Returns whether the controller belongs to another installation, or the rollout that replaces its Pods is incomplete.
-  func isTakingOverController() throws -> Bool {
+  func isTakingOverController() async throws -> Bool {
     let name = ComponentName.controller
-    if try snapshot.unmanagedObject(Deployment.resource, name) != nil { return true }
-    let controller =
-      try snapshot.deployments[name]
-      ?? snapshot.metalLBObject(Deployment.resource, name)?.value.decode(Deployment.self)
+    if try await unmanagedObject(Deployment.resource, name) != nil { return true }
+    let controller = try await metalLBObject(Deployment.resource, name)?.value.decode(
+      Deployment.self)
     guard let controller else { return false }
     let stopsOldPodsFirst = controller.spec?.strategy?[path: ["rollingUpdate", "maxSurge"]] == 0
     return stopsOldPodsFirst && !LiveWorkload(controller).isRolledOut
@@ -54,12 +54,12 @@ extension ReconcilePlan {
 
   /// Returns the reason not to create the controller yet: a controller from another Helm chart still assigns addresses.
   /// Its Deployment has a different name, so no rollout orders the two.
-  func controllerHold() throws -> String? {
+  func controllerHold() async throws -> String? {
     let name = ComponentName.controller
-    guard snapshot.deployments[name] == nil, try !isTakingOverController() else { return nil }
+    guard snapshot.deployments[name] == nil, try await !isTakingOverController() else { return nil }
     let pods: [Pod]
     do {
-      pods = try snapshot.pods(matching: "app.kubernetes.io/component=\(name)")
+      pods = try await cluster.pods(matching: "app.kubernetes.io/component=\(name)")
     } catch let error as KubernetesError where error.isForbidden {
       return nil
     }
@@ -71,8 +71,10 @@ extension ReconcilePlan {
     }
   }
 
-  private func unmanagedWorkload(_ kind: ResourceKind, _ name: String) throws -> ExistingWorkload? {
-    guard let object = try snapshot.unmanagedObject(kind, name) else { return nil }
+  private func unmanagedWorkload(_ kind: ResourceKind, _ name: String) async throws
+    -> ExistingWorkload?
+  {
+    guard let object = try await unmanagedObject(kind, name) else { return nil }
     // A template that cannot be decoded may have settings that a takeover would lose.
     _ = try object.value[path: ["spec", "template"]]?.decode(PodTemplateSpec.self)
     return ExistingWorkload(name, object.value)
@@ -84,12 +86,12 @@ extension ReconcilePlan {
   /// The key of a previous installation is copied, because upstream's manifests use a Secret with another name. With
   /// different keys, the old and the new speakers would form separate groups during the rollout, and each group would
   /// announce every address.
-  mutating func createGossipSecret(for metalLB: MetalLB) throws {
+  func createGossipSecret(for metalLB: MetalLB) async throws {
     let key = snapshot.key(Secret.resource, ObjectName.memberlistSecret)
     let isFirstRollout = metalLB.runsSpeakers && snapshot.daemonSets[ComponentName.speaker] == nil
     guard isFirstRollout else { return }
     let owner = metalLB.ownerReference(controller: false, blockOwnerDeletion: false)
-    if let existing = try snapshot.storedObject(key) {
+    if let existing = try await storedObject(key) {
       // The garbage collector would delete the Secret while the new speakers are starting, and they would get different
       // keys.
       let hasPreviousOwner = existing.metadata.ownerReferences.contains {
@@ -98,35 +100,35 @@ extension ReconcilePlan {
         let isDeletedMetalLB = $0.kind == owner.kind && $0.uid != owner.uid
         return isChartController || isDeletedMetalLB
       }
-      if hasPreviousOwner { try add(.adoptGossipSecret(owner: owner), for: key) }
+      if hasPreviousOwner { try await write(.adoptGossipSecret(owner: owner), to: key) }
       return
     }
     var copiedKey: String?
-    if let source = try unmanagedWorkload(DaemonSet.resource, ComponentName.speaker)?
+    if let source = try await unmanagedWorkload(DaemonSet.resource, ComponentName.speaker)?
       .gossipKeySource
     {
-      let secret = try snapshot.storedObject(snapshot.key(Secret.resource, source.secret))
+      let secret = try await storedObject(snapshot.key(Secret.resource, source.secret))
       copiedKey = secret?.value[path: ["data", source.key]]?.stringValue
     }
-    try add(.createGossipSecret(owner: owner, copiedKey: copiedKey), for: key)
+    try await write(.createGossipSecret(owner: owner, copiedKey: copiedKey), to: key)
   }
 
   /// Deletes the objects that only upstream's operator creates.
-  mutating func removeUpstreamObjects(keeping kept: Set<ObjectKey>) throws {
+  func removeUpstreamObjects(keeping kept: Set<ObjectKey>) async throws {
     guard !history.hasRemovedUpstreamObjects else { return }
     let keys = Self.upstreamObjectNames(on: snapshot.cluster.platform).flatMap { kind, names in
       names.map { snapshot.key(kind, $0) }
     }
     // Upstream's operator sets no owner on its SecurityContextConstraints.
-    try removeLeftovers(keys.filter { !kept.contains($0) }) { _, object in
+    try await removeLeftovers(keys.filter { !kept.contains($0) }) { _, object in
       object.isOwnedByMetalLB || object.isSpeakerSCC
     }
-    history.hasRemovedUpstreamObjects = steps.isEmpty
+    history.hasRemovedUpstreamObjects = true
   }
 
   /// Revokes the permissions that a previous installation granted to the controller and the speakers. Call this only
   /// after its Pods have been replaced.
-  mutating func removeSupersededBindings() throws {
+  func removeSupersededBindings() async throws {
     guard !history.hasRemovedSupersededBindings else { return }
     let namespace = environment.namespace
     let keys =
@@ -134,7 +136,7 @@ extension ReconcilePlan {
         ObjectKey(RoleBinding.resource, $0, namespace: namespace)
       }
       + SupersededBindings.clusterRoleBindings.map { ObjectKey(ClusterRoleBinding.resource, $0) }
-    try removeLeftovers(keys) { [snapshot] key, binding in
+    try await removeLeftovers(keys) { key, binding in
       let subjects = try binding.value["subjects"]?.decode([Subject].self) ?? []
       let isForComponents = subjects.allSatisfy {
         $0.kind == "ServiceAccount" && ($0.namespace ?? key.name.namespace) == namespace
@@ -151,23 +153,22 @@ extension ReconcilePlan {
         return true
       }
       // Another application may share the ServiceAccount `controller`, so check what the role is for.
-      let role = try snapshot.storedObject(snapshot.key(Role.resource, ComponentName.controller))?
+      let role = try await storedObject(snapshot.key(Role.resource, ComponentName.controller))?
         .value.decode(Role.self)
       return role?.rules?.contains { $0.apiGroups?.contains(metalLBGroup) == true } ?? false
     }
-    history.hasRemovedSupersededBindings = steps.isEmpty
+    history.hasRemovedSupersededBindings = true
   }
 
-  private mutating func removeLeftovers(
-    _ keys: [ObjectKey], where isLeftover: (ObjectKey, LiveObject) throws -> Bool
-  ) throws {
-    try snapshot.require(keys.map(Lookup.object))
+  private func removeLeftovers(
+    _ keys: [ObjectKey], where isLeftover: (ObjectKey, LiveObject) async throws -> Bool
+  ) async throws {
     for key in keys {
       do {
-        guard let object = try snapshot.storedObject(key), object.metadata.deletionTimestamp == nil,
-          try isLeftover(key, object)
+        guard let object = try await storedObject(key), object.metadata.deletionTimestamp == nil,
+          try await isLeftover(key, object)
         else { continue }
-        try add(.delete(uid: object.metadata.uid, .previousInstallation), for: key)
+        try await write(.delete(uid: object.metadata.uid, .previousInstallation), to: key)
       } catch let error as KubernetesError where error.isForbidden {
         skippedWrites[key] = error.description
       }

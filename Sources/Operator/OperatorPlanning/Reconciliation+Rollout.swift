@@ -2,7 +2,7 @@ import KubernetesAPI
 import MetalLBAPI
 import OperatorRendering
 
-extension ReconcilePlan {
+extension Reconciliation {
   /// The findings of one pass over the rendered objects.
   struct Rollout {
     var input: RenderingInput
@@ -18,26 +18,57 @@ extension ReconcilePlan {
 
   /// Applies the objects for `metalLB` and deletes those that are no longer needed, as far as ``RolloutPlan`` allows.
   /// Nothing is changed if another application's object has the name of a required object.
-  mutating func rollOut(
+  func rollOut(
     _ metalLB: MetalLB, backend: BGPBackend, runningSpeakers running: DaemonSet?,
     restart: RestartStatus
-  ) throws -> Rollout {
+  ) async throws -> Rollout {
     let pull =
-      try restart.pausesSpeakerRollout ? ImagePull() : ImagePull(snapshot, runningSpeakers: running)
+      try await restart.pausesSpeakerRollout
+      ? ImagePull() : ImagePull(snapshot, runningSpeakers: running, in: cluster)
     if let message = pull.timeoutMessage {
-      try add(
+      try await write(
         .recordImagePullTimeout(metalLB, message: message),
-        for: ObjectKey(MetalLB.resource, metalLB.namespacedName))
+        to: ObjectKey(MetalLB.resource, metalLB.namespacedName))
     }
-    var input = try renderingInput(for: metalLB, backend: backend, runningSpeakers: running)
+    var input = try await renderingInput(for: metalLB, backend: backend, runningSpeakers: running)
     input.prepullsSpeakerImage = pull.progress != .finished
-    let rendered = try render(&input)
-    let nameConflicts = try snapshot.nameConflicts(of: rendered)
+    var rendered = try await render(&input)
+    let nameConflicts = try await nameConflicts(of: rendered)
     var rollout = Rollout(input: input, imagePull: pull.progress, nameConflicts: nameConflicts)
     guard nameConflicts.allSatisfy(\.isOptional) else { return rollout }
 
-    var state = RolloutPlan.State(
-      backend: backend, runningBackend: running.flatMap { BGPBackend(speaker: $0) },
+    try await createGossipSecret(for: metalLB)
+    var skipped = nameConflicts
+    rollout.controllerHold = try await controllerHold()
+    if rollout.controllerHold != nil {
+      skipped.append(snapshot.key(Deployment.resource, ComponentName.controller))
+      requeue(after: shortPollInterval)
+    }
+    if await isCreationOfSCCDenied(in: rendered) {
+      input.managesSCC = false
+      rendered = try Workloads.render(input)
+    }
+
+    var state = observedState(for: input, runningSpeakers: running, restart: restart)
+    let applicable = rendered.filter { !skipped.contains(ObjectKey($0)) }
+    rollout.unknownKinds = try await apply(applicable, state: &state)
+
+    // The writes may have started a rollout, which the removal of old objects must wait for.
+    let speakers =
+      metalLB.runsSpeakers ? snapshot.daemonSets[ComponentName.speaker] ?? running : nil
+    var updated = observedState(for: input, runningSpeakers: speakers, restart: restart)
+    (updated.image, updated.missing) = (state.image, state.missing)
+    rollout.speakerHold = RolloutPlan(updated).speakerHold
+    if !metalLB.runsSpeakers { updated.speakers = .rolledOut }
+    try await removeObsoleteObjects(rendered: rendered, input: input, plan: RolloutPlan(updated))
+    return rollout
+  }
+
+  private func observedState(
+    for input: RenderingInput, runningSpeakers running: DaemonSet?, restart: RestartStatus
+  ) -> RolloutPlan.State {
+    RolloutPlan.State(
+      backend: input.backend, runningBackend: running.flatMap { BGPBackend(speaker: $0) },
       speakers: phase(of: running.map { LiveWorkload($0) }),
       controller: phase(of: snapshot.workload(ComponentName.controller)),
       frrK8s: phase(of: snapshot.workload(ComponentName.frrK8s)),
@@ -45,45 +76,30 @@ extension ReconcilePlan {
       isImageInUse: snapshot.isSpeakerImageInUse,
       isRestarting: restart.pausesSpeakerRollout,
       usesUpstreamImages: environment.images.areUpstreamImages)
-    try createGossipSecret(for: metalLB)
-    var skipped = nameConflicts
-    rollout.controllerHold = try controllerHold()
-    if rollout.controllerHold != nil {
-      skipped.append(snapshot.key(Deployment.resource, ComponentName.controller))
-      requeue(after: shortPollInterval)
-    }
-    let applicable = rendered.filter { !skipped.contains(ObjectKey($0)) }
-    rollout.unknownKinds = try apply(applicable, state: &state)
-    rollout.speakerHold = RolloutPlan(state).speakerHold
-    // The writes may start a rollout, which the removal of old objects must wait for.
-    guard steps.isEmpty else { return rollout }
-    if !metalLB.runsSpeakers { state.speakers = .rolledOut }
-    try removeObsoleteObjects(rendered: rendered, input: input, plan: RolloutPlan(state))
-    return rollout
   }
 
   private func renderingInput(
     for metalLB: MetalLB, backend: BGPBackend, runningSpeakers running: DaemonSet?
-  ) throws -> RenderingInput {
-    let cluster = snapshot.cluster
+  ) async throws -> RenderingInput {
+    let info = snapshot.cluster
     var input = RenderingInput(
-      metalLB: metalLB, environment: environment, platform: cluster.platform,
-      backend: backend, apiServerPorts: cluster.apiServerPorts,
+      metalLB: metalLB, environment: environment, platform: info.platform,
+      backend: backend, apiServerPorts: info.apiServerPorts,
       clusterScopedOwner: history.clusterOwner ?? snapshot.clusterOwner)
     // The network policy keeps allowing a destination while its source cannot be read.
     let policy = snapshot.objects[snapshot.key(NetworkPolicy.resource, ComponentName.controller)]
     let allowed = policy.map { ControllerEgress(policy: $0.value) }
     input.hasFloatingIPHooks =
       snapshot.hasFloatingIPHooks ?? allowed?.allowsFloatingIPHooks ?? false
-    if !cluster.areAPIServerPortsKnown, let allowed {
+    if !info.areAPIServerPortsKnown, let allowed {
       input.apiServerPorts = environment.apiServerPorts(discovered: allowed.apiServerPorts)
     }
-    input.takesOverController = try isTakingOverController()
+    input.takesOverController = try await isTakingOverController()
     input.supportsAdmissionPolicies = snapshot.unservedKinds.isDisjoint(with: [
       NodeFailure.policy, NodeFailure.policyBinding,
     ])
-    if cluster.platform == .openshift, metalLB.runsSpeakers {
-      input.managesSCC = try snapshot.managesSCC()
+    if info.platform == .openshift, metalLB.runsSpeakers {
+      input.managesSCC = try await mayReadSCC()
     }
     input.capabilitiesInUse = capabilitiesInUse(by: running)
     input.stuckPodCounts = history.podDiagnosis.stuckPodCounts(in: snapshot)
@@ -91,8 +107,8 @@ extension ReconcilePlan {
       let live =
         component == ComponentName.speaker
         ? running.map { LiveWorkload($0) } : snapshot.workload(component)
-      input.priorityAdmissions[component] = try snapshot.priorityAdmission(
-        of: component, live: live, input: input)
+      input.priorityAdmissions[component] = try await snapshot.priorityAdmission(
+        of: component, live: live, input: input, in: cluster)
     }
     return input
   }
@@ -101,7 +117,7 @@ extension ReconcilePlan {
   ///
   /// If that owner is a webhook configuration, a user can recreate it while the operator runs. The garbage collector
   /// then deletes every object that still refers to the previous UID.
-  private mutating func render(_ input: inout RenderingInput) throws -> [RenderedObject] {
+  private func render(_ input: inout RenderingInput) async throws -> [RenderedObject] {
     let rendered = try Workloads.render(input)
     let lacksClusterScopedObject = rendered.contains {
       !$0.resource.isNamespaced && snapshot.objects[ObjectKey($0)] == nil
@@ -109,7 +125,7 @@ extension ReconcilePlan {
     guard lacksClusterScopedObject, let previous = input.clusterScopedOwner,
       previous.kind != Namespace.resource.kind
     else { return rendered }
-    let owner = try snapshot.response(to: .clusterOwner).clusterOwner
+    let owner = try await cluster.clusterOwner()
     // An uninstall deletes the webhook configuration first. Do not fall back to the Namespace as the owner: it
     // survives the uninstall, so the owned objects would never be garbage collected.
     guard owner != previous, owner?.kind == previous.kind else { return rendered }
@@ -122,7 +138,7 @@ extension ReconcilePlan {
   /// rejected, the others are still applied before the error is thrown.
   ///
   /// - Returns: The kinds that the API server does not serve.
-  private mutating func apply(_ rendered: [RenderedObject], state: inout RolloutPlan.State) throws
+  private func apply(_ rendered: [RenderedObject], state: inout RolloutPlan.State) async throws
     -> Set<String>
   {
     var failures: [any Error] = []
@@ -132,8 +148,8 @@ extension ReconcilePlan {
         if !snapshot.unservedKinds.contains(object.resource) {
           let key = ObjectKey(object)
           // An object that cannot be read may belong to another application.
-          if key.isOptional, snapshot.objects[key] == nil { _ = try snapshot.storedObject(key) }
-          try apply(object)
+          if key.isOptional, snapshot.objects[key] == nil { _ = try await storedObject(key) }
+          try await apply(object)
           continue
         }
         unknownKinds.insert(object.resource.kind)
@@ -162,9 +178,9 @@ extension ReconcilePlan {
     return unknownKinds
   }
 
-  private mutating func removeObsoleteObjects(
+  private func removeObsoleteObjects(
     rendered: [RenderedObject], input: RenderingInput, plan: RolloutPlan
-  ) throws {
+  ) async throws {
     let namespace = environment.namespace
     var kept = Set(rendered.map { ObjectKey($0) } + [.configuration(in: namespace)])
     if plan.kept.contains(.frrStartupFiles) {
@@ -179,24 +195,24 @@ extension ReconcilePlan {
       input.backend = .frrK8s
       kept.formUnion(try Workloads.render(input).map { ObjectKey($0) })
     }
-    try prune(keeping: kept)
+    try await prune(keeping: kept)
     if !plan.kept.contains(.upstreamObjects) {
-      try removeUpstreamObjects(keeping: kept)
+      try await removeUpstreamObjects(keeping: kept)
     }
     if !plan.kept.contains(.supersededBindings) {
-      try removeSupersededBindings()
+      try await removeSupersededBindings()
     }
   }
 
   /// Deletes the objects with the inventory label, except for `kept` and those that the operator itself needs.
-  mutating func prune(keeping kept: Set<ObjectKey>) throws {
+  func prune(keeping kept: Set<ObjectKey>) async throws {
     let obsolete = snapshot.objects.filter { key, object in
       !kept.contains(key) && !key.belongsToOperator && object.metadata.deletionTimestamp == nil
     }.sorted { $0.key.name < $1.key.name }
     for kind in OwnedKinds.all(on: snapshot.cluster.platform) {
       for (key, object) in obsolete where key.resource == kind {
         do {
-          try add(.prune(object), for: key)
+          try await write(.prune(object), to: key)
         } catch let error as KubernetesError
           where error.isRBACDenied && kind.group == NodeFailure.policy.group
         {
@@ -218,9 +234,7 @@ extension ReconcilePlan {
     guard let running else { return [] }
     let current = running.spec?.template.spec.addedCapabilities ?? []
     guard LiveWorkload(running).hasOutdatedPods else { return current }
-    let constraints = snapshot.objects[
-      ObjectKey(SecurityContextConstraints.resource, ObjectName.speakerSecurityContextConstraints)]
-    let allowed = constraints?.value["allowedCapabilities"]?.arrayValue ?? []
+    let allowed = snapshot.objects[sccKey]?.value["allowedCapabilities"]?.arrayValue ?? []
     return current.union(allowed.compactMap(\.stringValue))
   }
 }

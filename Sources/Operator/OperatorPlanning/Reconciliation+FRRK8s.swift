@@ -3,34 +3,28 @@ import KubernetesYAML
 import MetalLBAPI
 import OperatorRendering
 
-extension ReconcilePlan {
+extension Reconciliation {
   /// Creates or updates the CRDs of frr-k8s, once each time that the `frr-k8s` backend is selected.
   ///
   /// Other backends get no CRDs, because Helm rejects the frr-k8s chart if its CRDs already exist. The CRDs are never
   /// deleted, because a separate frr-k8s installation may use them.
-  mutating func installFRRK8sCRDs(for backend: BGPBackend) throws {
+  func installFRRK8sCRDs(for backend: BGPBackend) async throws {
     if backend != .frrK8s { history.hasInstalledFRRK8sCRDs = false }
     guard backend == .frrK8s, !history.hasInstalledFRRK8sCRDs else { return }
-    let definitions = CustomResourceDefinitions.frrK8s.map {
-      (
-        key: ObjectKey(CustomResourceDefinitions.resource, "\($0.plural).\(frrK8sGroup)"),
-        text: $0.text
-      )
-    }
-    try snapshot.require(definitions.map { .object($0.key) })
-    for (key, text) in definitions {
+    for definition in CustomResourceDefinitions.frrK8s {
+      let key = ObjectKey(CustomResourceDefinitions.resource, "\(definition.plural).\(frrK8sGroup)")
       do {
-        try installCRD(JSONValue(yaml: text), key: key)
+        try await installCRD(JSONValue(yaml: definition.text), key: key)
       } catch let error as KubernetesError where !error.isTransient {
         // A policy engine may reject the CRD with any status code. The other objects are still installed.
         skippedWrites[key] = error.description
       }
     }
-    history.hasInstalledFRRK8sCRDs = steps.isEmpty
+    history.hasInstalledFRRK8sCRDs = true
   }
 
-  private mutating func installCRD(_ definition: JSONValue, key: ObjectKey) throws {
-    if let live = try snapshot.storedObject(key)?.value {
+  private func installCRD(_ definition: JSONValue, key: ObjectKey) async throws {
+    if let live = try await storedObject(key)?.value {
       let versions = ["spec", "versions"]
       guard live[path: versions] != definition[path: versions] else { return }
       let bundled = CRDSchema.all(in: definition)
@@ -42,13 +36,13 @@ extension ReconcilePlan {
         return
       }
     }
-    try add(.installCRD(definition), for: key)
+    try await write(.installCRD(definition), to: key)
   }
 
   /// Enables frr-k8s in OpenShift's Cluster Network Operator, on clusters where that operator deploys frr-k8s.
   ///
   /// - Returns: The reason why frr-k8s cannot be enabled yet, if any.
-  mutating func enableFRRK8sInNetworkOperator() throws -> MetalLBConditions.Problem? {
+  func enableFRRK8sInNetworkOperator() async throws -> MetalLBConditions.Problem? {
     guard snapshot.cluster.platform == .openshift, environment.usesNetworkOperatorFRRK8s else {
       return nil
     }
@@ -67,9 +61,9 @@ extension ReconcilePlan {
           """)
     }
     guard let patch = NetworkOperator.enableFRRPatch(for: network) else { return nil }
-    try add(
+    try await write(
       .enableFRRK8s(patch: patch),
-      for: ObjectKey(NetworkOperator.networkResource, NetworkOperator.networkName))
+      to: ObjectKey(NetworkOperator.networkResource, NetworkOperator.networkName))
     return nil
   }
 }

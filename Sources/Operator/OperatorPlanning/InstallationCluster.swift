@@ -1,0 +1,34 @@
+package import KubernetesAPI
+package import MetalLBAPI
+
+/// The requests that a ``Reconciliation`` can send. A failed request throws `KubernetesError`.
+///
+/// The reads are for information that the operator does not watch. A healthy installation needs none of them.
+package protocol InstallationCluster {
+  /// Returns an object, or `nil` if it is proven not to exist.
+  func object(_ key: ObjectKey) async throws -> LiveObject?
+  /// Returns the Pods in the operator's namespace that match a label selector.
+  func pods(matching selector: String) async throws -> [Pod]
+  func node(_ name: String) async throws -> Node?
+  /// Returns all DaemonSets in the operator's namespace.
+  func daemonSets() async throws -> [DaemonSet]
+  func frrConfigurations(in namespace: String) async throws -> [FRRConfiguration]
+  /// Returns the current owner for cluster-scoped objects.
+  func clusterOwner() async throws -> OwnerReference?
+  /// Creates a Pod as a dry run.
+  func admit(pod: JSONValue) async throws
+  /// Sends a write, and records its result in `snapshot`.
+  func perform(_ write: ClusterWrite, updating snapshot: inout ReconcileSnapshot) async throws
+}
+
+extension InstallationCluster {
+  /// Returns the error of a Pod's dry run, or `nil` if the Pod was admitted.
+  func rejection(ofPod pod: JSONValue) async throws -> KubernetesError? {
+    do {
+      try await admit(pod: pod)
+      return nil
+    } catch let error as KubernetesError where !error.affectsAllRequests {
+      return error
+    }
+  }
+}
