@@ -35,7 +35,9 @@ IDLE_TIMEOUT_SECONDS = 3
 
 def start_controller(plane: ControlPlane, binary: str, kubeconfig: str) -> Background:
     command = [*component_command(binary, "controller"), "--webhook-mode=disabled"]
-    return plane.start("controller", command, component_environment("controller", "127.0.0.1", False) | {"KUBECONFIG": kubeconfig})
+    return plane.start(
+        "controller", command, component_environment("controller", "127.0.0.1", False) | {"KUBECONFIG": kubeconfig}
+    )
 
 
 def count_warnings(process: Background) -> int:
@@ -62,7 +64,9 @@ def measure_pause(binary: str) -> dict[str, float]:
 
 def measure_idle_timeout(binary: str) -> dict[str, float]:
     with start_control_plane(POOL) as plane, Proxy(plane, ["all"], idle_timeout=IDLE_TIMEOUT_SECONDS) as proxy:
-        plane.api.apply(new_object("v1", "Service", "web", annotations={"metallb.io/address-pool": "new"}, spec=LOAD_BALANCER_SPEC))
+        plane.api.apply(
+            new_object("v1", "Service", "web", annotations={"metallb.io/address-pool": "new"}, spec=LOAD_BALANCER_SPEC)
+        )
         controller = start_controller(plane, binary, plane.write_kubeconfig("proxied", server=proxy.urls["all"]))
         time.sleep(IDLE_TIMEOUT_SECONDS)
         before = count_warnings(controller)

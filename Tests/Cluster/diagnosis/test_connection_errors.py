@@ -171,7 +171,9 @@ def socks_proxy(handle):
 
 def accepted(name, certificate, ca="ca.crt", **options):
     """A connection that works, which the server's own error message proves."""
-    return Case(name, "request received", "request received", tls(certificate, reply("502 Bad", "request received"), **options), ca=ca)
+    return Case(
+        name, "request received", "request received", tls(certificate, reply("502 Bad", "request received"), **options), ca=ca
+    )
 
 
 TLS_1_2 = ssl.TLSVersion.TLSv1_2
@@ -327,7 +329,9 @@ CASES = [
     Case("plugin without a token", "didn't return a token", "neither a token", user=plugin({"token": ""})),
 ]
 # The names of the cases that run for every change.
-SAMPLE = re.compile("^(NXDOMAIN|SERVFAIL|plain|unknown|recreated|expired|not yet|wrong|proxy 502|SOCKS refused|401|p521 key$)|presented|sibling|expiry")
+SAMPLE = re.compile(
+    "^(NXDOMAIN|SERVFAIL|plain|unknown|recreated|expired|not yet|wrong|proxy 502|SOCKS refused|401|p521 key$)|presented|sibling|expiry"
+)
 CLIENTS = {
     "kubectl": "kubectl get --raw /version --request-timeout 12s",
     "status": "metallb status $STATUS_FLAGS",
