@@ -28,7 +28,7 @@ T = TypeVar("T")
 # The prefixes that the client reaches through the router, by IP version.
 ROUTED = {4: "198.51.100.0/24", 6: "2001:db8:200::/120"}
 # The nodes also have the current binary under the image name of the manifest in install/releases.
-OLDER_MANIFEST_VERSION = "1.0.0-alpha"
+OLDER_MANIFEST_VERSION = "1.0.0-a534f71d"
 
 
 @dataclasses.dataclass(frozen=True, order=True)

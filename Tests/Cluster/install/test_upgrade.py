@@ -5,12 +5,11 @@ import pytest
 from harness import PREVIOUS_BINARY
 from harness.commands import run
 from harness.installation import Installation, operator_manifest
-from harness.lab import OLDER_MANIFEST_VERSION
 from harness.traffic import Requests, Streams, fetch
 
 # This manifest runs the current binary, so it covers only the changes to the installed objects.
 OLDER_MANIFEST = pytest.param(
-    f"gzip -dc Tests/Cluster/install/releases/{OLDER_MANIFEST_VERSION}.yaml.gz", id="older-manifest", marks=pytest.mark.ci
+    "gzip -dc Tests/Cluster/install/releases/a534f71d/manifest.yaml.gz", id="older-manifest", marks=pytest.mark.ci
 )
 OLDER_BINARY = pytest.param(
     [PREVIOUS_BINARY, "render", "install", "--image", "localhost/metallb:previous"],
