@@ -15,6 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
+        tier: [default, e2e]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     container:
@@ -32,12 +33,14 @@ jobs:
           .build/kubernetes
           .build/programs
         key: scripts-${{ runner.arch }}-${{ hashFiles('Package.swift', 'hack/lib/**') }}
-    - run: hack/test
-    - run: hack/test e2e
+    - if: matrix.tier == 'default'
+      run: hack/test
+    - if: matrix.tier == 'e2e'
+      run: hack/test e2e
     - if: failure()
       uses: actions/upload-artifact@v4
       with:
-        name: logs-${{ matrix.runner }}
+        name: logs-${{ matrix.runner }}-${{ matrix.tier }}
         path: .build/test-results
         include-hidden-files: true
   # What a Swift developer or an editor runs, without the scripts' options and packages

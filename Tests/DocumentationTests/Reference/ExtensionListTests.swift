@@ -9,12 +9,12 @@ import Testing
   @Test func `The list of additional fields is up to date`() throws {
     let header = "| Kind | Fields under `spec.extensions` |\n|---|---|\n"
     let rows = try CustomResourceDefinitions.yaml.compactMap { try Self.row(forCRD: $0.text) }
-    let file = SourceFile.repository.appending(path: "docs/reference/differences.md")
-    var page = try String(contentsOf: file, encoding: .utf8)
+    let path = "docs/reference/differences.md"
+    var page = try String(contentsOf: SourceFile.repository.appending(path: path), encoding: .utf8)
     let start = try #require(page.firstRange(of: header)).upperBound
     let end = try #require(page[start...].firstRange(of: "\n\n")).lowerBound
     page.replaceSubrange(start..<end, with: rows.sorted().joined(separator: "\n"))
-    try expectFile(page, at: file)
+    try expectGenerated(page, at: path)
   }
 
   /// Returns the table row for a kind, or nil if its spec has no extensions.

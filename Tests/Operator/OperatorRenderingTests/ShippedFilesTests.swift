@@ -32,10 +32,7 @@ import Testing
 
   @Test func `Every shipped file matches the rendered output`() throws {
     for (path, text) in try Self.expectedFiles() {
-      let url = Self.bundleDirectory.appending(path: path)
-      try FileManager.default.createDirectory(
-        at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
-      try expectFile(text, at: url, sourceLocation: #_sourceLocation)
+      try expectGenerated(text, at: "bundle/\(path)")
     }
   }
 
