@@ -328,12 +328,13 @@ let groups: [[Target]] = [
           coreMetrics, dequeModule, logging, metrics, nioCore, nioHTTP1, serviceLifecycle,
         ]),
       tests(
-        "Layer2", ["CompactCollections", "NetworkAddresses", "SeededRandomness"],
+        "Layer2", ["CompactCollections", "NetworkAddresses", "SeededRandomness", "Timekeeping"],
         resources: [.copy("Fixtures")]),
       tests("Membership", ["SeededRandomness"], resources: [.copy("Fixtures")]),
       tests("BFD", ["NetworkAddresses", "SeededRandomness"], resources: [.copy("Fixtures")]),
       tests(
-        "BGPMessages", ["NetworkAddresses", "SeededRandomness"], resources: [.copy("Fixtures")]),
+        "BGPMessages", ["NetworkAddresses", "BGPSimulation", "SeededRandomness"],
+        resources: [.copy("Fixtures")]),
       tests(
         "BGP",
         ["NetworkAddresses", "BGPMessages", "BGPSimulation", "SeededRandomness", "GoldenFiles"],

@@ -132,9 +132,7 @@ extension SessionReport.Session: ReportRow {
   ]
 
   private static let detailFields = SessionDetail.all.map { detail in
-    ReportField<Self>(
-      column: detail.column, key: detail.appearsInJSON ? detail.key : nil, minimumDetail: .wide
-    ) {
+    ReportField<Self>(column: detail.column, minimumDetail: .wide) {
       $0.reportedState?.details?[detail.key]
     }
   }

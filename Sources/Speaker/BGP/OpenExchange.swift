@@ -55,7 +55,7 @@ extension PeerSettings {
       retainsRoutes: restartTime != nil && capabilities.contains(where: \.isGracefulRestart),
       format: MessageFormat(
         hasFourOctetASNumbers: capabilities.contains(where: \.isFourOctetASNumber),
-        hasExtendedMessages: capabilities.contains(.extendedMessage), isInternal: isInternal),
+        hasExtendedMessages: capabilities.contains(.extendedMessage)),
       peerCapabilities: capabilities)
   }
 

@@ -23,7 +23,7 @@ extension Peer {
       do throws(NotificationMessage) {
         let format = connections[index].format
         guard let raw = try connections[index].stream.next(format) else { return }
-        receive(try BGPMessage(decoding: raw, format: format), on: index, table, &context)
+        receive(try BGPMessage(decoding: raw), on: index, table, &context)
       } catch {
         closeConnection(at: index, reason: .invalidMessage(error), &context)
       }
@@ -46,8 +46,7 @@ extension Peer {
     case (.openConfirm(let negotiated), .keepalive):
       establishSession(at: index, negotiated, table, &context)
     case (.openConfirm, _): rejectUnexpectedMessage(in: .openConfirm, on: index, &context)
-    case (.established, .keepalive): break
-    case (.established, .update(let update)): countRoutes(in: update)
+    case (.established, .keepalive), (.established, .update): break
     case (.established, .routeRefresh(let request)):
       guard request.subtype == 0, let family = request.family.unicastFamily else { return }
       rib.markForResend(family, in: table)
@@ -60,15 +59,6 @@ extension Peer {
     in state: NotificationMessage.FSMErrorSubcode, on index: Int, _ context: inout BGPEventContext
   ) {
     closeConnection(at: index, reason: .invalidMessage(.unexpectedMessage(in: state)), &context)
-  }
-
-  private mutating func countRoutes(in update: ReceivedUpdate) {
-    let message = update.message
-    let announced = message.announced.count + (message.reachable?.prefixes.count ?? 0)
-    let withdrawn = message.withdrawn.count + (message.unreachable?.count ?? 0)
-    status.counters.attributeErrors += update.errors.count
-    status.counters.receivedAnnouncements += update.isTreatedAsWithdraw ? 0 : announced
-    status.counters.receivedWithdrawals += withdrawn + (update.isTreatedAsWithdraw ? announced : 0)
   }
 
   // MARK: OPEN

@@ -69,7 +69,7 @@ extension NotificationMessage {
   }
 }
 
-/// Counts of messages and routes since the peer was added.
+/// Counts of messages since the peer was added.
 package struct MessageCounters: Sendable, Hashable {
   package struct CountsByType: Sendable, Hashable {
     package var opens = 0
@@ -83,11 +83,6 @@ package struct MessageCounters: Sendable, Hashable {
 
   package var sent = CountsByType()
   package var received = CountsByType()
-  /// The number of routes that the peer announced. Routes are not stored, so a repeated route is counted again.
-  package var receivedAnnouncements = 0
-  package var receivedWithdrawals = 0
-  /// The number of malformed attributes (RFC 7606) in UPDATEs that did not reset the session.
-  package var attributeErrors = 0
 }
 
 /// An event that concerns one peer.

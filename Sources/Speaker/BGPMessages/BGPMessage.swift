@@ -13,15 +13,14 @@
 /// | 4760, 2545, 8950 | IPv4 and IPv6 unicast, next hops of the other family |
 /// | 5492, 9072 | capabilities, long optional parameters |
 /// | 6793 | four-octet AS numbers, including with peers that support only two octets |
-/// | 7606 | UPDATE error handling; see ``AttributeRule`` |
 /// | 1997, 4360, 8092 | communities |
 /// | 2918, 4724, 8654, 9003 | route refresh, graceful restart, extended messages, shutdown communication |
 /// | 7911 | the capability is parsed, but path identifiers are never negotiated |
 ///
-/// Received routes are only counted, so AS4_PATH is validated but not merged, and unknown attributes are dropped.
+/// The speaker does not use received routes, so the body of an UPDATE is not decoded.
 package enum BGPMessage: Sendable, Hashable {
   case open(OpenMessage)
-  case update(ReceivedUpdate)
+  case update
   case notification(NotificationMessage)
   case keepalive
   case routeRefresh(RouteRefreshMessage)
@@ -29,12 +28,10 @@ package enum BGPMessage: Sendable, Hashable {
   /// Decodes the body of a message.
   ///
   /// - Throws: The NOTIFICATION to send in response.
-  package init(
-    decoding message: RawMessage, format: MessageFormat
-  ) throws(NotificationMessage) {
+  package init(decoding message: RawMessage) throws(NotificationMessage) {
     switch message.type {
     case .open: self = .open(try OpenMessage(decoding: message.body))
-    case .update: self = .update(try ReceivedUpdate(decoding: message.body, format: format))
+    case .update: self = .update
     case .notification: self = .notification(NotificationMessage(decoding: message.body))
     case .keepalive: self = .keepalive
     case .routeRefresh: self = .routeRefresh(RouteRefreshMessage(decoding: message.body))
@@ -44,19 +41,14 @@ package enum BGPMessage: Sendable, Hashable {
 
 /// The negotiated session parameters that affect how messages are encoded.
 package struct MessageFormat: Sendable, Hashable {
-  /// Whether AS_PATH and AGGREGATOR use four-octet AS numbers (RFC 6793 §4.1).
+  /// Whether AS_PATH uses four-octet AS numbers (RFC 6793 §4.1).
   package var hasFourOctetASNumbers: Bool
   /// Whether UPDATE, NOTIFICATION and ROUTE-REFRESH messages may be longer than 4096 bytes (RFC 8654 §4).
   package var hasExtendedMessages: Bool
-  /// Whether both sides are in the same AS.
-  package var isInternal: Bool
 
-  package init(
-    hasFourOctetASNumbers: Bool = true, hasExtendedMessages: Bool = false, isInternal: Bool = false
-  ) {
+  package init(hasFourOctetASNumbers: Bool = true, hasExtendedMessages: Bool = false) {
     self.hasFourOctetASNumbers = hasFourOctetASNumbers
     self.hasExtendedMessages = hasExtendedMessages
-    self.isInternal = isInternal
   }
 
   /// The maximum message length in bytes, including the header.

@@ -27,10 +27,6 @@ struct ByteReader {
     readBytes(count: 4)?.reduce(0) { $0 << 8 | UInt32($1) }
   }
 
-  mutating func readUInt64() -> UInt64? {
-    readBytes(count: 8)?.reduce(0) { $0 << 8 | UInt64($1) }
-  }
-
   mutating func readBytes(count: Int) -> ArraySlice<UInt8>? {
     guard count >= 0, remainingCount >= count else { return nil }
     defer { position += count }

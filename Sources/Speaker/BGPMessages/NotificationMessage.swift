@@ -51,16 +51,6 @@ extension NotificationMessage {
   package static let unsupportedOptionalParameter = Self(code: 2, subcode: 4)
   package static let unacceptableHoldTime = Self(code: 2, subcode: 6)
 
-  // UPDATE (RFC 4271 §6.3, RFC 7606)
-  package static let malformedAttributeList = Self(code: 3, subcode: 1)
-  package static func unrecognizedWellKnownAttribute(_ attribute: some Sequence<UInt8>) -> Self {
-    Self(code: 3, subcode: 2, data: Array(attribute))
-  }
-  package static func optionalAttributeError(_ attribute: some Sequence<UInt8>) -> Self {
-    Self(code: 3, subcode: 9, data: Array(attribute))
-  }
-  package static let invalidNetworkField = Self(code: 3, subcode: 10)
-
   package static let holdTimerExpired = Self(code: 4, subcode: 0)
   /// The Send Hold Timer Expired error (RFC 9687).
   package static let sendHoldTimerExpired = Self(code: 8, subcode: 0)

@@ -16,20 +16,6 @@ package struct PrefixList: Sendable, Hashable {
     for prefix in prefixes where prefix.family == family { append(prefix) }
   }
 
-  /// Decodes a list. Returns nil if a prefix is too long for the family or is truncated.
-  init?(_ family: AddressFamily, decoding encoded: ArraySlice<UInt8>) {
-    self.family = family
-    bytes = Array(encoded)
-    var position = 0
-    while position < bytes.count {
-      let length = Int(bytes[position])
-      guard length <= family.bitWidth else { return nil }
-      position += 1 + (length + 7) / 8
-      count += 1
-    }
-    guard position == bytes.count else { return nil }
-  }
-
   package var isEmpty: Bool { count == 0 }
 
   /// Returns the encoded length of a prefix in bytes.

@@ -16,6 +16,11 @@ package struct UpdateMessage: Sendable, Hashable {
   package struct Reachable: Sendable, Hashable {
     package var nextHop: NextHop
     package var prefixes: PrefixList
+
+    package init(nextHop: NextHop, prefixes: PrefixList) {
+      self.nextHop = nextHop
+      self.prefixes = prefixes
+    }
   }
 
   package init() {}
@@ -25,15 +30,6 @@ package struct UpdateMessage: Sendable, Hashable {
     var message = UpdateMessage()
     if family != .ipv4 { message.unreachable = PrefixList(family) }
     return message
-  }
-
-  /// The address family if this message is an End-of-RIB marker, or nil if it is an ordinary UPDATE.
-  package var endOfRIB: AddressFamily? {
-    guard withdrawn.isEmpty, announced.isEmpty, reachable == nil, attributes == .none else {
-      return nil
-    }
-    guard let unreachable else { return .ipv4 }
-    return unreachable.isEmpty ? unreachable.family : nil
   }
 }
 
@@ -104,16 +100,6 @@ extension NextHop {
     case .ipv6(let address, let linkLocal):
       bytes.append(bigEndian: address.rawValue)
       if let linkLocal { bytes.append(bigEndian: linkLocal.rawValue) }
-    }
-  }
-
-  init?(decoding bytes: ArraySlice<UInt8>) {
-    switch bytes.count {
-    case 4: self = .ipv4(IPv4Address(rawValue: bytes.reduce(0) { $0 << 8 | UInt32($1) }))
-    case 16, 32:
-      guard let address = IPv6Address(bytes: bytes.prefix(16)) else { return nil }
-      self = .ipv6(address, linkLocal: IPv6Address(bytes: bytes.dropFirst(16)))
-    default: return nil
     }
   }
 }

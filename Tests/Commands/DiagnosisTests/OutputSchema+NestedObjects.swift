@@ -138,7 +138,6 @@ extension OutputSchema {
       ),
       ("vrf", .string, "The VRF. Empty for the default VRF."),
       ("localASN", .integer, "The ASN of the node."),
-      ("received", .integer, "The number of prefixes that the router has advertised."),
       ("error", .object(sessionError), "The last error."),
       ("nextStep", .string, "A suggestion for fixing the error."),
     ])

@@ -7,12 +7,8 @@ import Testing
   @Test func `Counter-based details are reported only for native sessions`() {
     var status = PeerStatus(name: "router", port: 179, state: .established, stateChangedAt: .now)
     status.sessionCount = 3
-    status.counters.receivedAnnouncements = 7
-    status.counters.receivedWithdrawals = 2
-    #expect(SessionDetail.values(of: status)["received"] == 5)
     #expect(SessionDetail.values(of: status)["flaps"] == 2)
     status.hasCounters = false
-    #expect(SessionDetail.values(of: status)["received"] == nil)
     #expect(SessionDetail.values(of: status)["flaps"] == nil)
   }
 

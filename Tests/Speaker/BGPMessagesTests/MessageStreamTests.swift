@@ -83,11 +83,7 @@ struct MessageStreamTests {
 
   @Test func `Extended messages are accepted when negotiated (RFC 8654)`() throws {
     let body: [UInt8] = [0, 0, 0, 0] + (0..<1000).flatMap { _ in [32, 192, 0, 2, 1] as [UInt8] }
-    guard case .update(let update)? = try decode(message(2, body), format) else {
-      Issue.record("no UPDATE")
-      return
-    }
-    #expect(update.message.announced.count == 1000)
+    #expect(try decode(message(2, body), format) == .update)
   }
 
   @Test func `Arbitrary bytes never trap`() {
@@ -100,14 +96,9 @@ struct MessageStreamTests {
         let offset = Int.random(in: 18..<bytes.count, using: &generator)
         bytes[offset] = UInt8.random(in: 0...255, using: &generator)
       }
-      var format = MessageFormat()
-      format.hasFourOctetASNumbers = Bool.random(using: &generator)
-      format.isInternal = Bool.random(using: &generator)
-      guard let message = try? decode(bytes, format), let encoded = message.encoded(format) else {
-        continue
-      }
+      guard let message = try? decode(bytes), let encoded = message.encoded() else { continue }
       // Every accepted message must round-trip.
-      #expect((try? decode(encoded, format)) == message)
+      #expect((try? decode(encoded)) == message)
     }
     for _ in 0..<2000 {
       let body = (0..<Int.random(in: 0...200, using: &generator)).map { _ in

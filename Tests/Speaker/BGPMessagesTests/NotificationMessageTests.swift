@@ -30,7 +30,7 @@ struct NotificationMessageTests {
       return
     }
     #expect(notification.description == text)
-    #expect(decoded.encoded(MessageFormat()) == bytes)
+    #expect(decoded.encoded() == bytes)
   }
 
   @Test func `A Cease carries a shutdown communication only where RFC 9003 allows it`() {

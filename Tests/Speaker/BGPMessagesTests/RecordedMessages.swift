@@ -1,3 +1,4 @@
+import BGPSimulation
 import Foundation
 import Testing
 
@@ -23,7 +24,7 @@ struct RecordedMessage: Sendable, CustomTestStringConvertible {
       return RecordedMessage(
         recording: String(fields[0]), time: String(fields[1]),
         format: MessageFormat(
-          hasFourOctetASNumbers: fields[2].hasPrefix("4"), isInternal: fields[2].hasSuffix("i")),
+          hasFourOctetASNumbers: fields[2].hasPrefix("4")),
         bytes: hex(String(fields[3])))
     }
   }()
@@ -63,18 +64,23 @@ func decode(
   var stream = MessageStream()
   stream.append(bytes)
   guard let raw = try stream.next(format) else { return nil }
-  return try BGPMessage(decoding: raw, format: format)
+  return try BGPMessage(decoding: raw)
+}
+
+/// Decodes an UPDATE as a router would.
+func decodeUpdate(_ bytes: [UInt8], _ format: MessageFormat) throws -> UpdateMessage? {
+  var stream = MessageStream()
+  stream.append(bytes)
+  return try stream.next(format).flatMap { UpdateMessage(decoding: $0, format: format) }
 }
 
 extension BGPMessage {
-  /// Returns the encoded message, or nil for an UPDATE with errors.
-  func encoded(_ format: MessageFormat) -> [UInt8]? {
+  /// Returns the encoded message, or nil for an UPDATE.
+  func encoded() -> [UInt8]? {
     var bytes: [UInt8] = []
     switch self {
     case .open(let open): open.encode(into: &bytes)
-    case .update(let update):
-      guard update.errors.isEmpty else { return nil }
-      update.message.encode(format, into: &bytes)
+    case .update: return nil
     case .notification(let notification): notification.encode(into: &bytes)
     case .keepalive: KeepaliveMessage.encode(into: &bytes)
     case .routeRefresh(let request): request.encode(into: &bytes)

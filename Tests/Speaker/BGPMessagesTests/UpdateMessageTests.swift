@@ -47,7 +47,7 @@ struct UpdateMessageTests {
         $0.announced = PrefixList(.ipv4, ipv4Prefixes)
       }),
     Fixture(
-      testDescription: "iBGP", format: MessageFormat(isInternal: true),
+      testDescription: "iBGP",
       body: hex("0000 0015 40010100 400200 400304 0a62000e 400504 00000064 00"),
       message: message {
         $0.attributes = PathAttributes(nextHop: hostAddress, localPref: 100)
@@ -58,13 +58,12 @@ struct UpdateMessageTests {
       format: MessageFormat(hasFourOctetASNumbers: false),
       body: hex(
         """
-        0000 0035 40010100 400206 0202 fc00 5ba0 400304 0a62000e c00706 5ba0 0a62000e
-        c0110a 0202 0000fc00 fa56ea01 c01208 fa56ea01 0a62000e 00
+        0000 0021 40010100 400206 0202 fc00 5ba0 400304 0a62000e
+        c0110a 0202 0000fc00 fa56ea01 00
         """),
       message: message {
         $0.attributes = PathAttributes(
           asPath: ASPath(sequence: [64512, 4_200_000_001]), nextHop: hostAddress)
-        $0.attributes.aggregator = .init(asNumber: 4_200_000_001, address: hostAddress)
         $0.announced = PrefixList(.ipv4, [ipv4Prefixes[2]])
       }),
     Fixture(
@@ -110,25 +109,11 @@ struct UpdateMessageTests {
     var bytes: [UInt8] = []
     fixture.message.encode(fixture.format, into: &bytes)
     #expect(Array(bytes.dropFirst(19)) == fixture.body)
-    guard case .update(let update)? = try decode(bytes, fixture.format) else {
-      Issue.record("no UPDATE")
-      return
-    }
-    #expect(update.errors.isEmpty)
     var expected = fixture.message
     if !fixture.format.hasFourOctetASNumbers {
-      // AS4_PATH is validated but not merged.
       expected.attributes.asPath = ASPath(sequence: [64512, .asTrans])
-      expected.attributes.aggregator?.asNumber = .asTrans
     }
-    #expect(update.message == expected)
-  }
-
-  @Test func `Only an End-of-RIB marker is recognized as End-of-RIB`() {
-    #expect(UpdateMessage.endOfRIB(.ipv4).endOfRIB == .ipv4)
-    #expect(UpdateMessage.endOfRIB(.ipv6).endOfRIB == .ipv6)
-    let others = Self.fixtures.filter { !$0.testDescription.hasPrefix("End") }
-    #expect(others.allSatisfy { $0.message.endOfRIB == nil })
+    #expect(try decodeUpdate(bytes, fixture.format) == expected)
   }
 
   @Test func `Prefix lists round-trip`() {
@@ -143,7 +128,6 @@ struct UpdateMessageTests {
       let list = PrefixList(family, prefixes)
       #expect(prefixes.count == 500 && list.count == 500)
       #expect(Array(list) == prefixes)
-      #expect(PrefixList(family, decoding: list.bytes[...]) == list)
     }
   }
 }

@@ -1,3 +1,4 @@
+import BGPSimulation
 import NetworkAddresses
 import SeededRandomness
 import Testing
@@ -29,11 +30,8 @@ struct UpdatePackerTests {
     stream.append(packer.bytes)
     var updates: [(Int, UpdateMessage)] = []
     while let raw = try stream.next(format) {
-      guard case .update(let update) = try BGPMessage(decoding: raw, format: format) else {
-        continue
-      }
-      #expect(update.errors.isEmpty)
-      updates.append((raw.body.count + 19, update.message))
+      let update = try #require(UpdateMessage(decoding: raw, format: format))
+      updates.append((raw.body.count + 19, update))
     }
     #expect(updates.count == packer.messageCount)
     return updates

@@ -240,26 +240,18 @@ struct RouteAdvertisementTests {
     #expect(session.takeReports().isEmpty)
   }
 
-  @Test func `Received routes are counted`() {
+  @Test(
+    arguments: [
+      // An IPv6 withdrawal with the NEXT_HOP 0.0.0.0, which a receiver must ignore (RFC 4760 §3).
+      [0, 0, 0, 16, 0x80, 15, 6, 0, 2, 1, 16, 0x20, 0x01, 0x40, 3, 4, 0, 0, 0, 0],
+      // The length of the attributes runs past the end of the message.
+      [0, 0, 0, 9],
+    ] as [[UInt8]])
+  func `The contents of a received UPDATE do not affect the session`(body: [UInt8]) {
     var session = TestSession()
     session.establish()
-    let attributes: [UInt8] = [
-      0x40, 1, 1, 0, 0x40, 2, 6, 2, 1, 0, 0, 0xfc, 1, 0x40, 3, 4, 10, 0, 0, 2,
-    ]
-    let nlri: [UInt8] = [32, 1, 2, 3, 4, 24, 1, 2, 3]
-    func update(_ body: [UInt8]) -> [UInt8] {
-      Array(repeating: 0xff, count: 16) + [0, UInt8(19 + body.count), 2] + body
-    }
-    session.receive(update([0, 0, 0, UInt8(attributes.count)] + attributes + nlri))
-    session.receive(update([0, 9] + nlri + [0, 0]))
-    var malformed = attributes
-    malformed[3] = 9
-    session.receive(update([0, 0, 0, UInt8(attributes.count)] + malformed + nlri))
-    let counters = session.status.counters
-    #expect(counters.receivedAnnouncements == 2)
-    #expect(counters.receivedWithdrawals == 4)
-    #expect(counters.attributeErrors == 1)
-    #expect(counters.received.updates == 3)
+    session.receive(Array(repeating: 0xff, count: 16) + [0, UInt8(19 + body.count), 2] + body)
+    #expect(session.status.counters.received.updates == 1)
     #expect(session.status.state == .established)
   }
 

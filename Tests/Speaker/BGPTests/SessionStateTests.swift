@@ -20,7 +20,6 @@ struct SessionStateTests {
     case badOpen = "OPEN, other AS"
     case keepalive = "KEEPALIVE"
     case update = "UPDATE"
-    case badUpdate = "UPDATE, malformed"
     case routeRefresh = "ROUTE-REFRESH"
     case notification = "NOTIFICATION"
     case badHeader = "bad header"
@@ -43,7 +42,6 @@ struct SessionStateTests {
     OPEN, other AS    | Idle -          | Connect -                  | Active -           | Active 2/2 close           | Active 5/2 close           | Active 5/3 close
     KEEPALIVE         | Idle -          | Connect -                  | Active -           | Active 5/1 close           | Established UPDATE         | Established -
     UPDATE            | Idle -          | Connect -                  | Active -           | Active 5/1 close           | Active 5/2 close           | Established -
-    UPDATE, malformed | Idle -          | Connect -                  | Active -           | Active 3/1 close           | Active 3/1 close           | Active 3/1 close
     ROUTE-REFRESH     | Idle -          | Connect -                  | Active -           | Active 5/1 close           | Active 5/2 close           | Established UPDATE
     NOTIFICATION      | Idle -          | Connect -                  | Active -           | Active close               | Active close               | Active close
     bad header        | Idle -          | Connect -                  | Active -           | Active 1/1 close           | Active 1/1 close           | Active 1/1 close
@@ -85,7 +83,6 @@ struct SessionStateTests {
     case .badOpen: session.receive(TestSession.openMessage(asNumber: 64999))
     case .keepalive: session.receiveKeepalive()
     case .update: session.receive(Self.update([0, 0, 0, 0]))
-    case .badUpdate: session.receive(Self.update([0, 9, 0, 0]))
     case .routeRefresh:
       var bytes: [UInt8] = []
       RouteRefreshMessage(family: RouteFamily(.ipv4)).encode(into: &bytes)

@@ -1,4 +1,5 @@
 import BGPMessages
+import BGPSimulation
 import NetworkAddresses
 import Testing
 
@@ -164,40 +165,38 @@ struct TestSession {
   }
 
   private static func messageSummaries(in bytes: [UInt8]) -> [String] {
-    messages(bytes).map { message in
-      switch message {
+    rawMessages(bytes).compactMap { raw -> String? in
+      switch try? BGPMessage(decoding: raw) {
       case .open: "OPEN"
       case .keepalive: "KEEPALIVE"
       case .notification(let notification): "\(notification.code)/\(notification.subcode)"
       case .routeRefresh: "ROUTE-REFRESH"
-      case .update(let update):
-        if let family = update.message.endOfRIB { "End-of-RIB \(family)" } else { "UPDATE" }
+      case .update:
+        UpdateMessage(decoding: raw, format: MessageFormat())?.endOfRIB.map { "End-of-RIB \($0)" }
+          ?? "UPDATE"
+      case nil: nil
       }
     }
   }
 
-  static func messages(_ bytes: [UInt8], _ format: MessageFormat = MessageFormat()) -> [BGPMessage]
-  {
+  static func messages(_ bytes: [UInt8]) -> [BGPMessage] {
+    rawMessages(bytes).compactMap { try? BGPMessage(decoding: $0) }
+  }
+
+  private static func rawMessages(_ bytes: [UInt8]) -> [RawMessage] {
     var stream = MessageStream()
     stream.append(bytes)
-    var messages: [BGPMessage] = []
-    while let raw = try? stream.next(format),
-      let message = try? BGPMessage(decoding: raw, format: format)
-    {
-      messages.append(message)
-    }
+    var messages: [RawMessage] = []
+    while let raw = try? stream.next(MessageFormat()) { messages.append(raw) }
     return messages
   }
 
   /// Returns the recorded UPDATEs and clears all recorded actions.
-  mutating func takeUpdates(_ format: MessageFormat = MessageFormat()) -> [UpdateMessage] {
+  mutating func takeUpdates() -> [UpdateMessage] {
     defer { actions = [] }
-    return actions.flatMap { action -> [BGPMessage] in
+    return actions.flatMap { action -> [RawMessage] in
       guard case .send(let bytes, _) = action else { return [] }
-      return Self.messages(bytes, format)
-    }.compactMap { message in
-      guard case .update(let update) = message else { return nil }
-      return update.message
-    }
+      return Self.rawMessages(bytes)
+    }.compactMap { UpdateMessage(decoding: $0, format: MessageFormat()) }
   }
 }

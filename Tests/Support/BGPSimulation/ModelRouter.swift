@@ -128,13 +128,14 @@ struct ModelRouter {
     while let session = neighbors[node].sessions[tcpConnection] {
       let format = MessageFormat()
       guard let raw = try? neighbors[node].sessions[tcpConnection]?.stream.next(format),
-        let message = try? BGPMessage(decoding: raw, format: format)
+        let message = try? BGPMessage(decoding: raw)
       else { return }
       neighbors[node].sessions[tcpConnection]?.holdDeadline = now + Self.holdTime
       switch (session.phase, message) {
       case (.openSent, .open(let open)): handleOpen(open, on: tcpConnection, node: node, now: now)
       case (.openConfirm, .keepalive): establish(tcpConnection, node: node)
-      case (.established, .update(let update)): learn(update.message, node: node)
+      case (.established, .update):
+        if let update = UpdateMessage(decoding: raw, format: format) { learn(update, node: node) }
       case (.established, .keepalive): break
       case (_, .notification(let notification)):
         if notification.code != 6 { neighbors[node].idleHoldDeadline = now + behavior.idleHoldTime }

@@ -9,10 +9,6 @@ package struct SessionDetail: Sendable {
     .init("holdTime", column: "HOLD") {
       $0.negotiated.map { .integer($0.holdTime.components.seconds) }
     },
-    // The number of prefixes that the peer has announced.
-    .init("received", column: "RECEIVED", appearsInJSON: true) {
-      $0.counterValue($0.counters.receivedAnnouncements - $0.counters.receivedWithdrawals)
-    },
     // The number of times that the session was lost.
     .init("flaps", column: "FLAPS") {
       $0.counterValue($0.sessionCount - ($0.state == .established ? 1 : 0))
@@ -25,18 +21,15 @@ package struct SessionDetail: Sendable {
   /// This field's key in the `details` of a speaker's response. Keys may be added but never renamed.
   package let key: String
   package let column: String
-  /// Whether `metallb peers -o json` also prints the field, under ``key``.
-  package let appearsInJSON: Bool
   private let value: @Sendable (PeerStatus) -> JSONValue?
 
   /// - Parameter value: Returns the field's value, or nil if it is unknown.
   private init(
-    _ key: String, column: String, appearsInJSON: Bool = false,
+    _ key: String, column: String,
     value: @escaping @Sendable (PeerStatus) -> JSONValue?
   ) {
     self.key = key
     self.column = column
-    self.appearsInJSON = appearsInJSON
     self.value = value
   }
 
