@@ -6,6 +6,9 @@ import Timekeeping
 /// A round is one transmission of a target's gratuitous frames. Each target gets a burst: one round immediately and
 /// further rounds one period apart. A rate limit shared by all targets on a link keeps a failover of thousands of
 /// addresses from flooding switches. First rounds take priority over repetitions, because clients are waiting for them.
+///
+/// Gateways police ARP and NDP at about 500 frames a second, so they drop most frames of a large failover. The last
+/// rounds of the bursts are therefore spread out, which gets each target through at least once.
 package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
   package struct Timing: Hashable, Sendable {
     /// The interval between two rounds for one target.
@@ -34,12 +37,16 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
   private struct Entry {
     var target: Target
     var generation: UInt64
+    /// For the last round of a burst, the time until the last round of another target may follow.
+    var pause = Duration.zero
   }
 
   private let timing: Timing
   private var bursts: CompactDictionary<Target, Burst> = [:]
   private var firstRounds = DeadlineQueue<Entry>()
   private var repeatRounds = DeadlineQueue<Entry>()
+  private var lastRounds = DeadlineQueue<Entry>()
+  private var lastRoundsPausedUntil: ContinuousClock.Instant?
   private var refreshRounds = DeadlineQueue<Entry>()
   private var lastGeneration: UInt64 = 0
   private var limiter: RateLimiter
@@ -90,7 +97,11 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     guard var burst = bursts[entry.target] else { return }
     burst.roundsLeft = max(0, burst.roundsLeft - 1)
     bursts[entry.target] = burst
-    if burst.roundsLeft > 0 {
+    if burst.roundsLeft == 1 {
+      var entry = entry
+      entry.pause = pauseBetweenLastRounds
+      lastRounds.insert(entry, due: now + timing.period)
+    } else if burst.roundsLeft > 0 {
       repeatRounds.insert(entry, due: now + timing.period)
     } else if let interval = burst.refreshInterval {
       refreshRounds.insert(entry, due: now + interval)
@@ -99,10 +110,22 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     }
   }
 
+  /// Spreads the last rounds over five periods. With the default period, the pause is from 10 ms, which makes 300 frames
+  /// a second, to 220 ms. A node with few targets is slow because other nodes share the gateway during a failover.
+  private var pauseBetweenLastRounds: Duration {
+    timing.period * 5 / min(max(bursts.count, 25), 550)
+  }
+
+  private var nextLastRoundTime: ContinuousClock.Instant? {
+    lastRounds.first.map { max($0.due, lastRoundsPausedUntil ?? $0.due) }
+  }
+
   /// Returns the time of the next round, or nil if none is scheduled.
   package mutating func nextDeadline(now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
     dropStaleEntries()
-    let times = [firstRounds.first?.due, repeatRounds.first?.due, refreshRounds.first?.due]
+    let times = [
+      firstRounds.first?.due, repeatRounds.first?.due, nextLastRoundTime, refreshRounds.first?.due,
+    ]
     guard let due = times.compactMap({ $0 }).min() else { return nil }
     return max(due, limiter.nextAllowedTime ?? due)
   }
@@ -111,6 +134,10 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     dropStaleEntries()
     if let first = firstRounds.first, first.due <= now { return firstRounds.popFirst() }
     if let first = repeatRounds.first, first.due <= now { return repeatRounds.popFirst() }
+    if let due = nextLastRoundTime, due <= now, let entry = lastRounds.popFirst() {
+      lastRoundsPausedUntil = now + entry.pause
+      return entry
+    }
     if let first = refreshRounds.first, first.due <= now { return refreshRounds.popFirst() }
     return nil
   }
@@ -119,6 +146,7 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
   private mutating func dropStaleEntries() {
     while let first = firstRounds.first, isStale(first.element) { firstRounds.popFirst() }
     while let first = repeatRounds.first, isStale(first.element) { repeatRounds.popFirst() }
+    while let first = lastRounds.first, isStale(first.element) { lastRounds.popFirst() }
     while let first = refreshRounds.first, isStale(first.element) { refreshRounds.popFirst() }
   }
 

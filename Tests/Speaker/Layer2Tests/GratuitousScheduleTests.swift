@@ -1,6 +1,7 @@
 import Layer2
 import SeededRandomness
 import Testing
+import Timekeeping
 
 @Suite struct GratuitousScheduleTests {
   private let start = ContinuousClock.now
@@ -109,6 +110,28 @@ import Testing
     #expect(sent[9_999].milliseconds < 2_000)
   }
 
+  /// The gateway accepts 500 frames a second and a burst of 200. All nodes start at the same instant.
+  @Test(arguments: [(1, 200), (1, 500), (2, 500), (5, 500), (20, 500), (10, 200)])
+  func `Every address gets through to a gateway that polices ARP`(nodes: Int, addresses: Int) {
+    let rounds = (0..<nodes).flatMap { node in
+      var schedule = GratuitousSchedule<Int>()
+      for target in stride(from: node, to: addresses, by: nodes) {
+        schedule.start(target, now: start)
+      }
+      return run(&schedule, until: .seconds(11))
+    }.sorted { $0.milliseconds < $1.milliseconds }
+    var policer = RateLimiter(burst: 200, interval: .milliseconds(2))
+    var stale = Set(0..<addresses)
+    for round in rounds {
+      // An IPv4 round has three frames, and an IPv6 round has fewer.
+      for _ in 0..<3 where policer.tryAcquire(at: start + .milliseconds(round.milliseconds)) {
+        stale.remove(round.target)
+      }
+    }
+    #expect(stale.count == 0)
+    #expect(rounds[addresses - 1].milliseconds < 100)
+  }
+
   @Test func `Each target gets the right number of rounds after random starts and stops`() {
     var generator = SeededGenerator(seed: 5)
     for _ in 0..<50 {
@@ -145,7 +168,7 @@ import Testing
         == [0, 1100, 2200, 3300, 4400, 64_400, 124_400])
     #expect(
       sent.filter { $0.target == 2 }.map(\.milliseconds)
-        == [0, 1100, 2200, 3300, 4400, 34_400, 64_400, 94_400, 124_400])
+        == [0, 1100, 2200, 3300, 4620, 34_620, 64_620, 94_620, 124_620])
     #expect(!schedule.isBursting(1))
     schedule.stop(1)
     schedule.stop(2)
