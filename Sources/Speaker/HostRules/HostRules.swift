@@ -10,12 +10,13 @@ package import NetworkAddresses
 /// 2 s. They are never rejected if the Service restricts its source ranges, because excluded clients must get no
 /// response.
 ///
-/// All set elements expire unless a speaker renews them.
+/// All set elements expire unless a speaker renews them. They are renewed together, because each transaction makes
+/// a running `iptables-save` start over.
 ///
 /// | Timer | Duration |
 /// |---|---|
 /// | element lifetime | 60 s; 90 s for elements that exempt traffic from rejection |
-/// | renewal interval | 20 to 40 s |
+/// | renewal interval | 20 s |
 /// | delay before rejecting connections to a Service without endpoints | 2 s |
 /// | conntrack scans after a port or ping is enabled | immediately, after 1 s and after 4 s |
 package struct HostRules: Sendable {
@@ -33,19 +34,11 @@ package struct HostRules: Sendable {
   /// after the speaker does.
   private static let conntrackScanDelays: [Duration] = [.zero, .seconds(1), .seconds(4)]
   private static let conntrackScanInterval = Duration.seconds(1)
-  /// Limits each transaction to renewing about 1/`renewalDivisor` of the elements, to keep transactions short.
-  private static let renewalDivisor = 40
-  private static let minimumRenewalBatchSize = 400
 
   private struct ServiceRecord {
     var service: HostedService
     /// The time at which the Service was first seen without a ready endpoint, or nil if it has one.
     var idleSince: ContinuousClock.Instant?
-  }
-
-  private struct Entry {
-    var elements: Set<HostRuleElement>
-    var renewedAt: ContinuousClock.Instant
   }
 
   private var services: [NamespacedName: ServiceRecord] = [:]
@@ -59,11 +52,9 @@ package struct HostRules: Sendable {
   /// The Services that have had no endpoint for less than ``idleTimeout``.
   private var pendingIdleServices: Set<NamespacedName> = []
   /// The elements currently in the nftables table, keyed by address.
-  private var entries: [IPAddress: Entry] = [:]
-  /// A lower bound on the renewal times in ``entries``.
-  private var oldestRenewalTime: ContinuousClock.Instant?
-  /// Whether the kernel's table matches ``entries``.
-  private var isTableInSync = false
+  private var entries: [IPAddress: Set<HostRuleElement>] = [:]
+  /// When all elements were last written, or nil if the kernel's table may not match ``entries``.
+  private var lastRenewalTime: ContinuousClock.Instant?
   /// The scheduled conntrack scans, earliest first. A scan finds connections that started before their nftables
   /// element was added.
   private var conntrackScanTimes: [ContinuousClock.Instant] = []
@@ -100,7 +91,7 @@ package struct HostRules: Sendable {
   }
 
   /// Marks the table for a complete rewrite, because it was deleted or a transaction failed.
-  package mutating func invalidate() { isTableInSync = false }
+  package mutating func invalidate() { lastRenewalTime = nil }
 
   /// Returns whether a conntrack scan is due. If so, removes the scan from the schedule.
   ///
@@ -118,7 +109,7 @@ package struct HostRules: Sendable {
 
   /// Returns whether the nftables table contains an element.
   package func contains(_ element: HostRuleElement) -> Bool {
-    entries[element.address]?.elements.contains(element) ?? false
+    entries[element.address]?.contains(element) ?? false
   }
 
   /// Returns the next nftables transaction and records it as applied. Call ``invalidate()`` if the transaction fails.
@@ -137,35 +128,19 @@ package struct HostRules: Sendable {
       changedAddresses.formUnion(record.service.addresses)
     }
     defer { changedAddresses = [] }
-    guard isTableInSync else { return rewriteTable(now: now) }
+    guard let lastRenewalTime else { return rewriteTable(now: now) }
+    let isRenewal = now - lastRenewalTime >= Self.renewalInterval
     var change = HostRuleChange()
+    if isRenewal { change.removed = Set(entries.values.joined()) }
     for address in changedAddresses {
-      let (old, new) = (entries[address], elements(of: address, now: now))
-      change.removed.formUnion(old?.elements.subtracting(new) ?? [])
-      change.added.formUnion(new.subtracting(old?.elements ?? []))
+      let (old, new) = (entries[address] ?? [], elements(of: address, now: now))
       // Unchanged elements keep their existing timeout.
-      entries[address] = new.isEmpty ? nil : Entry(elements: new, renewedAt: old?.renewedAt ?? now)
-      oldestRenewalTime = oldestRenewalTime ?? now
+      change.removed.formUnion(old.subtracting(new))
+      change.added.formUnion(new.subtracting(old))
+      entries[address] = new.isEmpty ? nil : new
     }
-    addRenewals(to: &change, now: now)
+    if isRenewal { (change.added, self.lastRenewalTime) = (Set(entries.values.joined()), now) }
     return change
-  }
-
-  private mutating func addRenewals(to change: inout HostRuleChange, now: ContinuousClock.Instant) {
-    guard let oldestRenewalTime, now - oldestRenewalTime >= Self.renewalInterval else { return }
-    let due = entries.filter { now - $0.value.renewedAt >= Self.renewalInterval }
-      .sorted { $0.value.renewedAt < $1.value.renewedAt }
-    let elementCount = entries.values.reduce(0) { $0 + $1.elements.count }
-    var budget = max(Self.minimumRenewalBatchSize, elementCount / Self.renewalDivisor)
-    for (address, entry) in due {
-      guard budget > 0 else { break }
-      budget -= entry.elements.count
-      // An element that is new in this transaction is not in the table yet, so it cannot be removed.
-      change.removed.formUnion(entry.elements.filter { !change.added.contains($0) })
-      change.added.formUnion(entry.elements)
-      entries[address]?.renewedAt = now
-    }
-    self.oldestRenewalTime = entries.values.map(\.renewedAt).min()
   }
 
   private mutating func rewriteTable(now: ContinuousClock.Instant) -> HostRuleChange {
@@ -174,10 +149,10 @@ package struct HostRules: Sendable {
     for address in servicesByAddress.keys {
       let elements = elements(of: address, now: now)
       guard !elements.isEmpty else { continue }
-      entries[address] = Entry(elements: elements, renewedAt: now)
+      entries[address] = elements
       change.added.formUnion(elements)
     }
-    (isTableInSync, oldestRenewalTime) = (true, now)
+    lastRenewalTime = now
     return change
   }
 

@@ -158,33 +158,28 @@ import Testing
       ])
   }
 
-  @Test func `Every element is renewed well before it expires, in small batches`() throws {
+  @Test func `All elements are renewed together, three times a minute`() throws {
     var rules = HostRules()
-    let count = 4000
-    for index in 0..<count {
-      let address = try #require(
-        IPAddress(bytes: [10, 0, UInt8(index / 256), UInt8(index % 256)]))
+    var elements: Set<HostRuleElement> = []
+    var now = start
+    for index: UInt8 in 0..<30 {
+      let address = try #require(IPAddress(bytes: [10, 0, 0, index]))
       rules.update(
-        service(on: address), of: NamespacedName(namespace: "shop", name: "\(index)"), now: start)
-    }
-    var written: [HostRuleElement: ContinuousClock.Instant] = [:]
-    for element in rules.nextChange(now: start).added { written[element] = start }
-    #expect(written.count == 3 * count)
-    var (now, most) = (start, 0)
-    while now < start + .seconds(120) {
+        service(on: address), of: NamespacedName(namespace: "shop", name: "\(index)"), now: now)
+      elements.formUnion(rules.nextChange(now: now).added)
       now += HostRules.updateInterval
-      let change = rules.nextChange(now: now)
-      #expect(change.removed == change.added)
-      most = max(most, change.added.count)
-      for element in change.added {
-        #expect(
-          written[element].map { now - $0 < HostRules.elementLifetime - .seconds(10) } == true)
-        written[element] = now
-      }
     }
-    let ages = written.values.map { now - $0 }
-    #expect(ages.allSatisfy { $0 < HostRules.elementLifetime - .seconds(10) })
-    #expect(most <= 500)
+    #expect(elements.count == 90)
+    var commits: [Duration] = []
+    while now <= start + .seconds(80) {
+      let change = rules.nextChange(now: now)
+      if !change.isEmpty {
+        commits.append(now - start)
+        #expect(change == HostRuleChange(removed: elements, added: elements))
+      }
+      now += HostRules.updateInterval
+    }
+    #expect(commits == [.seconds(20), .seconds(40), .seconds(60), .seconds(80)])
   }
 
   @Test func `Enabling a port or ping triggers conntrack scans for older connections`() {
@@ -215,27 +210,6 @@ import Testing
         == HostRuleChange(
           replacesTable: true,
           added: elements(address, ports: 80).union(elements(otherAddress, ports: 80))))
-  }
-
-  /// With the longer interval, the first addresses are due again before the last addresses have been renewed.
-  @Test(arguments: [HostRules.updateInterval, .seconds(1)])
-  func `Addresses with many ports are renewed before they expire`(interval: Duration) throws {
-    var rules = HostRules()
-    let ports = Set((1...400 as ClosedRange<UInt16>).map { HostPort(.tcp, $0) })
-    var pending: Set<HostRuleElement> = []
-    for index: UInt8 in 0..<100 {
-      let address = try #require(IPAddress(bytes: [10, 0, 0, index]))
-      rules.update(
-        service(on: address, ports: ports), of: NamespacedName(namespace: "shop", name: "\(index)"),
-        now: start)
-      pending.insert(.address(address))
-    }
-    var now = start
-    while !pending.isEmpty, now < start + HostRules.elementLifetime {
-      pending.subtract(rules.nextChange(now: now).removed)
-      now += interval
-    }
-    #expect(pending.isEmpty)
   }
 
   @Test func `An address is renewed even if it changes in the same transaction`() {

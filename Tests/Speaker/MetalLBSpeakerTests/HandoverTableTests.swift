@@ -386,6 +386,23 @@ struct HandoverTableTests {
     }
   }
 
+  @Test func `A table at rest is committed three times a minute`() async throws {
+    try await HandoverNetwork.with(.ipv4) { network in
+      func generation() async throws -> UInt32 {
+        try await NetworkThread.run(name: "table", in: network[2].networkNamespace) {
+          try NetfilterSocket().generation()
+        }
+      }
+      let start = ContinuousClock.now
+      try await network.installRules([1, 2], on: [2], now: start)
+      let first = try await generation()
+      for seconds in 1...60 {
+        try await network.installRules([1, 2], on: [2], now: start + .seconds(seconds))
+      }
+      #expect(try await generation() - first == 3)
+    }
+  }
+
   @Test(arguments: AddressFamily.allCases)
   func `Saved rules load at boot`(family: AddressFamily) async throws {
     try await HandoverNetwork.with(family) { network in

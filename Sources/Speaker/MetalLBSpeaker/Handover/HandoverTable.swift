@@ -20,7 +20,8 @@ import NetworkAddresses
 /// The rules apply only to the addresses in the sets. Set elements expire unless a speaker renews them.
 struct HandoverTable: Sendable {
   static let name = "metallb-handover"
-  static let renewalInterval = Duration.seconds(15)
+  /// Renewals are rare, because each transaction makes a running `iptables-save` start over.
+  static let renewalInterval = Duration.seconds(20)
   /// The rules outlast `OwnershipTiming.restartTimeout`, even if the speaker stops just before a renewal.
   static let defaultElementLifetime = Duration.seconds(60)
   private static let counterName = "forwarded"
@@ -148,7 +149,7 @@ struct HandoverTable: Sendable {
     var transaction = NetfilterTransaction(table: Self.name, family: netfilterFamily)
     var contents =
       contents ?? Contents(ruleCount: createTable(in: &transaction), lastRenewalTime: now)
-    let isRenewal = now - contents.lastRenewalTime >= Self.renewalInterval
+    let isRenewal = !policies.isEmpty && now - contents.lastRenewalTime >= Self.renewalInterval
     guard isRenewal || policies != contents.policies || !transaction.isEmpty else {
       return transaction
     }
