@@ -1,10 +1,13 @@
 import CLinuxNetwork
+import Glibc
 
 /// Options for a TCP socket owned by another component, such as SwiftNIO.
 ///
 /// A SwiftNIO channel exposes its descriptor through `pipeline.syncOperations.withUnsafeTransportIfAvailable`. Apply
 /// the options in the channel initializer, before the socket connects or listens. An accepted connection inherits the
 /// options of its listener.
+///
+/// The options always include TCP keepalives, so that a peer that has lost an idle connection gets to reset it.
 package struct TCPOptions: Hashable, Sendable {
   /// The interface or VRF to bind to. It must be set before the socket connects or listens.
   package var device: String?
@@ -27,7 +30,20 @@ package struct TCPOptions: Hashable, Sendable {
     return text.isEmpty ? nil : text
   }
 
+  /// Sends a probe every 15 s, with the highest count that Linux allows. If this side gave up during a network outage,
+  /// a peer without a timer of its own would keep the old connection and reject new ones.
+  private static let keepaliveOptions: [(level: Int32, name: Int32, value: Int32)] = [
+    (SOL_SOCKET, SO_KEEPALIVE, 1), (SOL_TCP, TCP_KEEPIDLE, 15), (SOL_TCP, TCP_KEEPINTVL, 15),
+    (SOL_TCP, TCP_KEEPCNT, 127),
+  ]
+
   package func apply(to descriptor: Int32) throws(LinuxError) {
+    for option in Self.keepaliveOptions {
+      var value = option.value
+      guard setsockopt(descriptor, option.level, option.name, &value, 4) == 0 else {
+        throw LinuxError("enable TCP keepalives", code: errno)
+      }
+    }
     if let device {
       try LinuxError.check(cln_bind_to_device(descriptor, device), "bind to interface \(device)")
     }

@@ -25,6 +25,38 @@ struct RouterOptionTests {
     }
   }
 
+  @Test func `Without a hold timer, the route returns after the router has lost power`()
+    async throws
+  {
+    let router = Router(implementation: .bird, holdTime: 0)
+    try await RouterLink.with { link in
+      let routes = [try RouterLink.route(Self.prefix)]
+      try await link.runSpeaker([RouterLink.peerSettings(for: router)], routes: routes) { _ in
+        try await router.run(in: link.router) {
+          try await router.waitForRoute(Self.prefix, in: link.router)
+          // A retransmission would reveal the loss of the connection, too.
+          try await TestProcess.waitUntil("an idle connection") {
+            try await !link.node.run("ss", "-Htno").contains("timer:(on")
+          }
+          // The node receives no NOTIFICATION and no FIN. Its next segment is answered with a reset.
+          let port = try await link.node.run("sh", "-c", "ss -Htn | awk '{print $4}' | cut -d: -f2")
+            .filter(\.isNumber)
+          _ = try await link.router.run(
+            "nft",
+            """
+            table ip power {
+              chain out { type filter hook output priority 0; tcp dport \(port) tcp flags & rst == 0 drop; }
+              chain in { type filter hook input priority 0; tcp sport \(port) reject with tcp reset; }
+            }
+            """)
+        }
+        try await router.run(in: link.router) {
+          try await router.waitForRoute(Self.prefix, in: link.router)
+        }
+      }
+    }
+  }
+
   @Test(arguments: Router.all)
   func `TCP MD5 requires the correct password`(router: Router) async throws {
     var router = router
