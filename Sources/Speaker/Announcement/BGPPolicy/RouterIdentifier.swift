@@ -10,9 +10,9 @@ package enum RouterIdentifier {
   ///   to a gateway.
   package static func defaultID(forNode node: String, addresses: [IPAddress]) -> IPv4Address {
     for case .v4(let address) in addresses { return address }
-    let digest = SHA256Digest(of: Array(node.utf8)).bytes
-    // Zero is not a valid identifier.
-    let number = digest.prefix(4).reduce(UInt32.zero) { $0 << 8 | UInt32($1) }
-    return IPv4Address(rawValue: max(number, 1))
+    var octets = Array(SHA256Digest(of: Array(node.utf8)).bytes.prefix(4))
+    // Some routers reject an identifier that is not a unicast host address.
+    if !(1...223).contains(octets[0]) || octets[0] == 127 { octets[0] = 10 }
+    return IPv4Address(rawValue: octets.reduce(0) { $0 << 8 | UInt32($1) })
   }
 }
