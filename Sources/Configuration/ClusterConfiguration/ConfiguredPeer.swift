@@ -61,6 +61,8 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// The default of ``gracefulRestartTime``. It covers the kubelet's backoff after a container's second crash. A longer
   /// time would prolong the outage when a node never comes back.
   package static let defaultGracefulRestartTime = Duration.seconds(15)
+  /// The default of ``gracefulRestartTime`` if `enableGracefulRestart` is true. Upstream uses FRR's default in that case.
+  static let requestedGracefulRestartTime = Duration.seconds(120)
 
   static let returnPathField = "spec.extensions.returnPath"
 
@@ -83,6 +85,9 @@ package struct ConfiguredPeer: Sendable, Hashable {
   }
 
   var router: Router { Router(vrf: vrf, endpoint: endpoint) }
+
+  /// Whether the session is iBGP.
+  package var isInternal: Bool { peerASN == .internal || peerASN == .number(myASN) }
 
   /// The address families that the session carries, with IPv4 first.
   package var families: [AddressFamily] {

@@ -13,41 +13,12 @@ extension ConfiguredPeer {
     }
   }
 
-  var isInternal: Bool {
-    switch peerASN {
-    case .internal: true
-    case .external: false
-    case .number(let number): number == myASN
+  /// Whether the peer can be more than one hop away. FRR rejects the options for multihop sessions otherwise.
+  var allowsMultihop: Bool {
+    switch endpoint {
+    case .address: true
+    case .interface: false
     }
-  }
-
-  /// An error if the peer has a setting that other backends support but FRR does not, or nil otherwise. Such a
-  /// setting would make FRR reject the whole configuration file or misinterpret a line.
-  var frrError: FieldError? { localASNError ?? bfdProfileError }
-
-  private var localASNError: FieldError? {
-    guard let localASN, localASN != myASN else { return nil }
-    if isInternal {
-      return FieldError(
-        .invalidASN, field: "spec.localASN",
-        "the peer is in the local AS, but FRR supports localASN only for eBGP sessions: remove localASN"
-      )
-    }
-    guard peerASN == .number(localASN) else { return nil }
-    return FieldError(
-      .invalidASN, field: "spec.localASN",
-      "FRR does not allow localASN \(localASN) because it is the peer's ASN: use a different value, or remove localASN"
-    )
-  }
-
-  private var bfdProfileError: FieldError? {
-    guard let name = bfdProfile?.name, name.utf8.count > 63 || !name.isSingleToken else {
-      return nil
-    }
-    return FieldError(
-      .invalidBFDProfile, field: "spec.bfdProfile",
-      "FRR does not accept the profile name \"\(name)\": use at most 63 characters and no spaces"
-    )
   }
 
   /// Returns an error if this peer conflicts with one of `others` in the same node's FRR configuration.
@@ -74,9 +45,4 @@ extension ConfiguredPeer {
     }
     return nil
   }
-}
-
-extension String {
-  /// Whether FRR parses the string as a single token. A token is nonempty and has no spaces or control characters.
-  fileprivate var isSingleToken: Bool { !isEmpty && utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F } }
 }

@@ -81,21 +81,6 @@ extension BGPInstance.Neighbor {
 }
 
 extension ConfiguredPeer {
-  /// An error if the peer has a setting that FRR accepts but frr-k8s rejects, or nil otherwise.
-  var frrK8sError: FieldError? {
-    if port > 16_384 {
-      return FieldError(
-        .invalidPeerAddress, field: "spec.peerPort",
-        "frr-k8s does not support port \(port): configure the router to listen on a port no higher than 16384"
-      )
-    }
-    guard let hold = timers.hold, hold > .zero, timers.keepalive == hold else { return nil }
-    return FieldError(
-      .invalidTimer, field: "spec.keepaliveTime",
-      "frr-k8s requires a keepalive time that is shorter than the hold time: use one third of the hold time"
-    )
-  }
-
   fileprivate func frrK8sNeighbor(_ passwords: FRRK8sPasswordSource) -> FRRConfiguration.Neighbor {
     var neighbor = FRRConfiguration.Neighbor()
     switch peerASN {
@@ -113,7 +98,7 @@ extension ConfiguredPeer {
     neighbor.holdTime = timers.hold?.goDurationString
     neighbor.keepaliveTime = timers.keepalive?.goDurationString
     neighbor.connectTime = timers.connect?.goDurationString
-    neighbor.ebgpMultiHop = ebgpMultiHop && !isInternal && neighbor.interface == nil
+    neighbor.ebgpMultiHop = ebgpMultiHop && !isInternal && allowsMultihop
     neighbor.bfdProfile = bfdProfile?.name
     neighbor.enableGracefulRestart = gracefulRestart == true ? true : nil
     neighbor.dualStackAddressFamily = dualStackAddressFamily

@@ -142,8 +142,8 @@ extension BGPInstance.Neighbor {
     if let profile = peer.bfdProfile { options += ["bfd", "bfd profile \(profile.name)"] }
     // FRR accepts only one of these options, because both set the hop count to the neighbor.
     if let hops = peer.ttlSecurityHops {
-      options.append("ttl-security hops \(hops)")
-    } else if peer.ebgpMultiHop {
+      options.append("ttl-security hops \(peer.allowsMultihop ? hops : 1)")
+    } else if peer.ebgpMultiHop, peer.allowsMultihop {
       options.append("ebgp-multihop")
     }
     if case .address(let address) = peer.endpoint {

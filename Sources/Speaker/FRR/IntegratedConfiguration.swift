@@ -7,7 +7,7 @@ package import NetworkAddresses
 /// ```
 /// peers of the node ──────┐
 /// announced routes ───────┼─▶ IntegratedConfiguration ──▶ text ──▶ FRR
-/// extras ─────────────────┘        problems: what FRR does not support
+/// extras ─────────────────┘        problems: peers that conflict on this node
 /// ```
 ///
 /// Each route has a tag that identifies its ``RouteClass``, and each neighbor's outbound route map sets the
@@ -46,8 +46,7 @@ package struct IntegratedConfiguration: Sendable, Hashable {
   ///   - announcements: The node's announcements, in any order.
   package init(
     hostname: String, logLevel: LogLevel = .informational, peers: [ConfiguredPeer],
-    identifier: IPv4Address? = nil, announcements: [RouteAnnouncement], extras: String = "",
-    consumer: Consumer = .frr
+    identifier: IPv4Address? = nil, announcements: [RouteAnnouncement], extras: String = ""
   ) {
     self.hostname = hostname
     self.logLevel = logLevel
@@ -55,8 +54,7 @@ package struct IntegratedConfiguration: Sendable, Hashable {
     var problems: [ConfigurationProblem] = []
     var accepted: [ConfiguredPeer] = []
     for peer in peers {
-      let peerError = peer.frrError ?? (consumer == .frrK8s ? peer.frrK8sError : nil)
-      guard let error = peerError ?? peer.frrConflict(with: accepted) else {
+      guard let error = peer.frrConflict(with: accepted) else {
         accepted.append(peer)
         continue
       }

@@ -241,7 +241,7 @@ struct PeerValidationTests {
   }
 
   @Test(
-    arguments: [(nil, .seconds(15)), (true, .seconds(15)), (false, nil)] as [(Bool?, Duration?)])
+    arguments: [(nil, .seconds(15)), (true, .seconds(120)), (false, nil)] as [(Bool?, Duration?)])
   func `Graceful restart has three states, and the native backend enables it by default`(
     isEnabled: Bool?, restartTime: Duration?
   ) throws {
@@ -309,6 +309,30 @@ struct PeerValidationTests {
     let accepted = assess(ConfigurationSources(bgpPeers: [router])).configuration.peers
     for timers in accepted.map(\.timers) where timers != .init() && timers.hold != .zero {
       #expect((.seconds(1)...(timers.hold ?? .seconds(1))).contains(try #require(timers.keepalive)))
+    }
+  }
+
+  @Test(arguments: [ConfigurationSources.Backend.native, .frr, .frrK8s])
+  func `A peer that the backend cannot run is rejected, and other peers are kept`(
+    backend: ConfigurationSources.Backend
+  ) {
+    let longName = String(repeating: "a", count: 64)
+    let frr: [ConfigurationSources.Backend] = [.frr, .frrK8s]
+    let rows: [(String, [ConfigurationSources.Backend], (inout BGPPeer.Spec) -> Void)] = [
+      ("spec.localASN", frr, { ($0.peerASN, $0.localASN) = ($0.myASN, 5) }),
+      ("spec.localASN", frr, { $0.localASN = $0.peerASN }),
+      ("spec.bfdProfile", frr, { $0.bfdProfile = longName }),
+      ("spec.peerPort", [.frrK8s], { $0.peerPort = 16_385 }),
+      ("spec.keepaliveTime", [], { ($0.holdTime, $0.keepaliveTime) = ("9s", "9s") }),
+    ]
+    for (field, rejectingBackends, change) in rows {
+      let peers = [peer("a") { change(&$0) }, peer("b") { $0.peerAddress = "192.0.2.77" }]
+      let assessment = assess(
+        ConfigurationSources(
+          bgpPeers: peers, bfdProfiles: [profile(longName) { _ in }], backend: backend))
+      let isRejected = rejectingBackends.contains(backend)
+      #expect(assessment.problems.map(\.error.field) == (isRejected ? [field] : []))
+      #expect(assessment.configuration.peers.map(\.name) == (isRejected ? ["b"] : ["a", "b"]))
     }
   }
 

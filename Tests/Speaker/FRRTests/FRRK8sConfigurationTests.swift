@@ -13,7 +13,7 @@ import Testing
   @Test(arguments: Feature.all) func `The generated spec satisfies the validation rules of frr-k8s`(
     feature: Feature
   ) throws {
-    let configuration = try feature.configuration(for: .frrK8s)
+    let configuration = try feature.configuration()
     #expect(configuration.problems.isEmpty)
     let spec = configuration.frrK8sSpec(hostname: "worker-1", passwords: .inline)
     let bgp = try #require(spec.bgp)
@@ -64,7 +64,7 @@ import Testing
         announcements: [
           route("198.51.100.1", AnnouncementAttributes(localPref: 150)),
           route("198.51.100.2", AnnouncementAttributes(communities: [.large(1, 2, 3)])),
-        ], consumer: .frrK8s
+        ]
       ).frrK8sSpec(hostname: "label-of-worker-1", passwords: passwords)
     }
     let written = spec(.inline)
@@ -89,20 +89,10 @@ import Testing
       other.passwordSecret == SecretReference(name: "a-password", namespace: "frr-k8s-system"))
   }
 
-  @Test(arguments: [
-    peer("bad") { $0.peerPort = 20_000 },
-    peer("bad") {
-      $0.holdTime = "9s"
-      $0.keepaliveTime = "9s"
-    },
-  ])
-  func `A peer that only frr-k8s rejects is excluded only for frr-k8s`(bad: BGPPeer) throws {
-    let peers = try configuredPeers([bad, peer("good", "192.0.2.77")])
-    for (consumer, count) in [(IntegratedConfiguration.Consumer.frr, 2), (.frrK8s, 1)] {
-      let configuration = IntegratedConfiguration(
-        hostname: "worker-1", peers: peers, announcements: [], consumer: consumer)
-      #expect(configuration.routers.first?.neighbors.count == count)
-      #expect(configuration.problems.count == 2 - count)
-    }
+  @Test func `The keepalive time may equal the hold time`() throws {
+    let equal = peer("a") { ($0.holdTime, $0.keepaliveTime) = ("9s", "9s") }
+    let spec = try Feature(name: "", peers: [equal]).configuration()
+      .frrK8sSpec(hostname: "worker-1", passwords: .inline)
+    #expect(spec.bgp?.routers?.first?.neighbors?.map(\.keepaliveTime) == ["9s"])
   }
 }

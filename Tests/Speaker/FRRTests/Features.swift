@@ -18,13 +18,10 @@ struct Feature: Sendable, CustomTestStringConvertible {
   var extras = ""
   var testDescription: String { name }
 
-  func configuration(
-    for consumer: IntegratedConfiguration.Consumer = .frr
-  ) throws -> IntegratedConfiguration {
+  func configuration() throws -> IntegratedConfiguration {
     IntegratedConfiguration(
       hostname: "worker-1", logLevel: logLevel, peers: try configuredPeers(peers, profiles),
-      identifier: routerID.flatMap { IPv4Address($0) }, announcements: routes, extras: extras,
-      consumer: consumer)
+      identifier: routerID.flatMap { IPv4Address($0) }, announcements: routes, extras: extras)
   }
 
   static let all = [

@@ -2,12 +2,12 @@ import ClusterConfiguration
 import FRRTesting
 import Foundation
 import KubernetesAPI
-import MetalLBAPI
 import Subprocess
 import GoldenFiles
 import Testing
 
 @testable import FRR
+@testable import MetalLBAPI
 
 @Suite(.timeLimit(.minutes(3))) struct IntegratedConfigurationTests {
   @Test(arguments: Feature.all) func `The configuration matches the golden file`(feature: Feature)
@@ -46,47 +46,17 @@ import Testing
     }
   }
 
-  struct Rejection: Sendable, CustomTestStringConvertible {
-    var field: String
-    var expectedMessage: String
-    var peer: BGPPeer
-    var profiles: [BFDProfile] = []
-    var testDescription: String { "\(field) \(expectedMessage)" }
-  }
-
-  static let rejections = [
-    Rejection(
-      field: "spec.localASN", expectedMessage: "eBGP",
-      peer: peer("bad") {
-        $0.peerASN = $0.myASN
-        $0.localASN = 5
-      }),
-    Rejection(
-      field: "spec.localASN", expectedMessage: "peer's ASN",
-      peer: peer("bad") { $0.localASN = $0.peerASN }),
-    Rejection(
-      field: "spec.bfdProfile", expectedMessage: "63",
-      peer: peer("bad") { $0.bfdProfile = String(repeating: "a", count: 64) },
-      profiles: [profile(String(repeating: "a", count: 64))]),
-  ]
-
-  @Test(arguments: rejections)
-  func `A peer that FRR does not support is excluded and reported, and other peers are kept`(
-    rejection: Rejection
-  ) throws {
-    let good = peer("good", "192.0.2.77")
-    let configuration = IntegratedConfiguration(
-      hostname: "worker-1", peers: try configuredPeers([rejection.peer, good], rejection.profiles),
-      announcements: [route("198.51.100.1")])
-    let problem = try #require(configuration.problems.first)
-    #expect(configuration.problems.count == 1)
-    #expect(problem.object.reference.name == "bad")
-    #expect(problem.error.field == rejection.field)
-    #expect(problem.error.message.contains(rejection.expectedMessage), "\(problem)")
-    let alone = IntegratedConfiguration(
-      hostname: "worker-1", peers: try configuredPeers([good]),
-      announcements: [route("198.51.100.1")])
-    #expect(configuration.text == alone.text)
+  /// FRR rejects the whole file if such a neighbor has `ebgp-multihop` or more than one hop.
+  @Test(arguments: [nil, 2] as [Int?])
+  func `An unnumbered neighbor is always one hop away`(ttlSecurityHops: Int?) throws {
+    let unnumbered = peer("a") {
+      ($0.peerAddress, $0.interface, $0.ebgpMultiHop) = (nil, "eth0", true)
+      $0.extensions = BGPPeer.Extensions()
+      $0.extensions?.ttlSecurityHops = ttlSecurityHops
+    }
+    let text = try Feature(name: "", peers: [unnumbered]).configuration().text
+    #expect(!text.contains("ebgp-multihop"))
+    #expect(text.contains("ttl-security hops 1\n") == (ttlSecurityHops != nil))
   }
 
   @Test func `The first of several conflicting peers is kept`() throws {

@@ -97,9 +97,7 @@ import Testing
     let peers = configuration.peers.filter { $0.selectsNode(labels: [:]) }
     for node in Self.nodes {
       let routes = routes(of: node, configuration)
-      let frr = IntegratedConfiguration(
-        hostname: node, peers: peers, announcements: routes,
-        consumer: backend == .frr ? .frr : .frrK8s)
+      let frr = IntegratedConfiguration(hostname: node, peers: peers, announcements: routes)
       if backend != .native { outcome.errors += frr.problems.map(\.description) }
       switch backend {
       case .native:

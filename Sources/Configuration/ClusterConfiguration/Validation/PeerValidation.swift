@@ -54,12 +54,6 @@ extension ConfiguredPeer {
     nodeSelectors = spec.nodeSelectors ?? []
     try SelectorValidation.check(nodeSelectors, field: "spec.nodeSelectors")
     (password, passwordSecret) = try Self.password(for: spec, secrets: references.secrets)
-    if references.backend.usesFRR, password?.text.utf8.contains(UInt8(ascii: " ")) == true {
-      throw FieldError(
-        .invalidPassword, field: passwordSecret == nil ? "spec.password" : "spec.passwordSecret",
-        "the password contains a space, which FRR does not allow: use the native backend, or choose a different password and set it on the router as well"
-      )
-    }
     if password == nil, references.secrets != nil {
       (emptyPasswordSecret, passwordSecret) = (passwordSecret, nil)
     }
@@ -72,6 +66,7 @@ extension ConfiguredPeer {
       bfdProfile = profile
     }
     gracefulRestart = spec.enableGracefulRestart
+    if gracefulRestart == true { gracefulRestartTime = Self.requestedGracefulRestartTime }
     if let text = spec.extensions?.gracefulRestartTime {
       guard let seconds = Duration(goDuration: text)?.components.seconds, 1...4095 ~= seconds else {
         throw FieldError(
@@ -87,6 +82,7 @@ extension ConfiguredPeer {
     try checkInterfaceVRFAndSourceAddress()
     isReturnPath = spec.extensions?.returnPath == .peer
     if isReturnPath { try checkReturnPath() }
+    try checkSupport(by: references.backend)
   }
 
   /// Validates an entry of the legacy ConfigMap, using the legacy default timers.

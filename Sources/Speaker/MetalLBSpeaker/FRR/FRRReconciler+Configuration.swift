@@ -46,8 +46,7 @@ extension FRRReconciler {
     let routes = isShuttingDown ? [:] : snapshot.routes
     let configuration = IntegratedConfiguration(
       hostname: options.nodeName, logLevel: options.frr.logLevel, peers: peers,
-      identifier: snapshot.routerID, announcements: routes.values.flatMap { $0 }, extras: extras,
-      consumer: frr.mode)
+      identifier: snapshot.routerID, announcements: routes.values.flatMap { $0 }, extras: extras)
     let isNew = configuration != snapshot.appliedConfiguration
     let outcome = isNew ? try await frr.apply(configuration) : .applied
     let now = time.now
