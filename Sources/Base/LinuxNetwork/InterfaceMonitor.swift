@@ -42,36 +42,33 @@ package struct InterfaceMonitor: ~Copyable {
 
   /// Reads all pending notifications. A link that went down and came back up yields two changes.
   package mutating func processNotifications() throws(LinuxError) -> [InterfaceTable.Change] {
-    var changes: [InterfaceTable.Change] = []
     do {
       while let messages = try receive() {
-        changes += messages.compactMap { table.apply($0.body) }
+        for message in messages { table.apply(message.body) }
       }
     } catch {
       guard error.isOutOfBufferSpace else { throw error }
-      changes += try resynchronize()
+      return try resynchronize()
     }
-    return changes
+    return table.takeChanges()
   }
 
   /// Reads all interfaces again and returns the changes. Call it occasionally to recover from lost notifications.
   package mutating func resynchronize() throws(LinuxError) -> [InterfaceTable.Change] {
-    var changes: [InterfaceTable.Change] = []
     for _ in 0..<8 {
       table.beginDump()
-      let linksAreConsistent = try dump(.links, into: &changes)
-      let addressesAreConsistent = try dump(.addresses, into: &changes)
+      let linksAreConsistent = try dump(.links)
+      let addressesAreConsistent = try dump(.addresses)
       if linksAreConsistent && addressesAreConsistent { break }
     }
     // After eight attempts, use the latest dump. Later notifications will correct it.
-    return changes + table.endDump()
+    table.endDump()
+    return table.takeChanges()
   }
 
   /// Requests a dump and applies its messages, along with any interleaved notifications. Returns false if the dump is
   /// inconsistent or the kernel dropped notifications.
-  private mutating func dump(
-    _ request: RouteRequest, into changes: inout [InterfaceTable.Change]
-  ) throws(LinuxError) -> Bool {
+  private mutating func dump(_ request: RouteRequest) throws(LinuxError) -> Bool {
     lastRequestSequence &+= 1
     let bytes = request.encode(sequence: lastRequestSequence)
     try socket.sendNetlink(bytes, operation: "send route request")
@@ -90,7 +87,7 @@ package struct InterfaceMonitor: ~Copyable {
         continue
       }
       for message in messages {
-        if let change = table.apply(message.body) { changes.append(change) }
+        table.apply(message.body)
         guard message.sequence == lastRequestSequence else { continue }
         if message.isDumpInterrupted { isConsistent = false }
         switch message.body {

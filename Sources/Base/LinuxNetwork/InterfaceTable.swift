@@ -4,6 +4,8 @@ import NetworkAddresses
 ///
 /// Call ``beginDump()`` before a dump and ``endDump()`` after it. Ending a dump removes the interfaces that were
 /// missing from it. Notifications that arrive during a dump are applied as usual, so both can share a socket.
+///
+/// The table omits the addresses of a service proxy's interface, of which there is one for each Service in the cluster.
 package struct InterfaceTable: Sendable {
   /// A change to the table.
   package enum Change: Hashable, Sendable {
@@ -26,6 +28,9 @@ package struct InterfaceTable: Sendable {
   private var addresses: [Int32: [AddressKey: (position: Int, value: InterfaceAddress)]] = [:]
   /// The position of the next new IPv4 address. The order of the addresses affects the choice of a source address.
   private var nextPosition = 0
+  /// The changes of links since the last call to ``takeChanges()``, without addresses.
+  private var linkChanges: [Change] = []
+  private var indexesWithAddressChanges: Set<Int32> = []
   private var linksNotYetDumped: Set<Int32> = []
   private var addressesNotYetDumped: [Int32: Set<AddressKey>] = [:]
 
@@ -58,33 +63,52 @@ package struct InterfaceTable: Sendable {
     return interface
   }
 
-  /// Applies a message and returns the resulting change, or nil if nothing changed.
-  package mutating func apply(_ message: RouteMessage.Body) -> Change? {
+  /// Applies a message, in constant time.
+  package mutating func apply(_ message: RouteMessage.Body) {
     switch message {
     case .link(let link):
       linksNotYetDumped.remove(link.index)
-      guard links[link.index] != link else { return nil }
-      links[link.index] = link
-      return interface(index: link.index).map(Change.updated)
+      if links.updateValue(link, forKey: link.index) != link { linkChanges.append(.updated(link)) }
     case .linkRemoved(let index):
       addresses[index] = nil
-      return links.removeValue(forKey: index).map { _ in .removed(index: index) }
+      if links.removeValue(forKey: index) != nil { linkChanges.append(.removed(index: index)) }
     case .address(let address, let index):
+      guard links[index]?.belongsToServiceProxy != true else { return }
       let key = AddressKey(address: address.address, prefixLength: address.prefixLength)
       addressesNotYetDumped[index]?.remove(key)
       let old = addresses[index]?[key]
-      guard old?.value != address else { return nil }
+      guard old?.value != address else { return }
       let position = address.address.family == .ipv4 ? old?.position ?? nextPosition : .max
       addresses[index, default: [:]][key] = (position, address)
       nextPosition += 1
-      return interface(index: index).map(Change.updated)
+      indexesWithAddressChanges.insert(index)
     case .addressRemoved(let address, let prefixLength, let index):
       let key = AddressKey(address: address, prefixLength: prefixLength)
-      guard addresses[index]?.removeValue(forKey: key) != nil else { return nil }
-      return interface(index: index).map(Change.updated)
+      guard addresses[index]?.removeValue(forKey: key) != nil else { return }
+      indexesWithAddressChanges.insert(index)
     case .neighbor, .done, .acknowledgment, .other:
-      return nil
+      break
     }
+  }
+
+  /// Returns the changes since the last call.
+  ///
+  /// Each change of a link is listed, with the interface's current addresses. Any number of changes to the addresses of
+  /// an interface count as one.
+  package mutating func takeChanges() -> [Change] {
+    defer { (linkChanges, indexesWithAddressChanges) = ([], []) }
+    let linkIndexes = Set(linkChanges.map(\.index))
+    var current: [Int32: NetworkInterface] = [:]
+    for index in linkIndexes.union(indexesWithAddressChanges) {
+      current[index] = interface(index: index)
+    }
+    let changes = linkChanges.map { change -> Change in
+      guard case .updated(var link) = change else { return change }
+      link.addresses = current[link.index]?.addresses ?? []
+      return .updated(link)
+    }
+    let others = indexesWithAddressChanges.subtracting(linkIndexes).sorted()
+    return changes + others.compactMap { current[$0] }.map(Change.updated)
   }
 
   /// Starts tracking which links and addresses appear in a dump.
@@ -94,17 +118,14 @@ package struct InterfaceTable: Sendable {
   }
 
   /// Removes everything that the dump did not contain.
-  package mutating func endDump() -> [Change] {
-    var changes = linksNotYetDumped.sorted().compactMap { apply(.linkRemoved(index: $0)) }
-    for (index, keys) in addressesNotYetDumped.sorted(by: { $0.key < $1.key }) {
-      for key in keys.sorted() {
-        let removal = RouteMessage.Body.addressRemoved(
-          key.address, prefixLength: key.prefixLength, interface: index)
-        if let change = apply(removal) { changes.append(change) }
+  package mutating func endDump() {
+    for index in linksNotYetDumped.sorted() { apply(.linkRemoved(index: index)) }
+    for (index, keys) in addressesNotYetDumped {
+      for key in keys {
+        apply(.addressRemoved(key.address, prefixLength: key.prefixLength, interface: index))
       }
     }
     linksNotYetDumped = []
     addressesNotYetDumped = [:]
-    return changes
   }
 }

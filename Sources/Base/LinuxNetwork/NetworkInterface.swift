@@ -19,6 +19,7 @@ package struct NetworkInterface: Hashable, Sendable {
   /// The type of a virtual link, such as `veth`, `bridge`, `vlan`, `bond` or `vrf`.
   package var kind: String?
   /// The interface's IPv4 addresses in the kernel's order, followed by its IPv6 addresses in ascending order.
+  /// Empty if the interface ``belongsToServiceProxy``.
   package var addresses: [InterfaceAddress]
 
   package init(
@@ -58,6 +59,10 @@ package struct NetworkInterface: Hashable, Sendable {
     let index = if_nametoindex(name)
     return index == 0 ? nil : Int32(truncatingIfNeeded: index)
   }
+
+  /// Whether this is the dummy interface to which kube-proxy in IPVS mode, or kube-router, assigns the address of every
+  /// Service.
+  package var belongsToServiceProxy: Bool { name == "kube-ipvs0" || name == "kube-dummy-if" }
 
   /// The first IPv6 link-local address that the host may use.
   package var linkLocalAddress: IPv6Address? {

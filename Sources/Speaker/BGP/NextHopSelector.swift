@@ -104,9 +104,10 @@ package struct NextHopSelector: Sendable {
   /// - Parameter current: The previous choice, which is kept unless a better candidate exists.
   package func address(for family: AddressFamily, current: IPAddress? = nil) -> IPAddress? {
     if family == local.family, isLocalAddressEligible { return local }
+    let sessionInterfaces = Set(addresses.filter { $0.address == local }.map(\.interface))
     let ranked = addresses.compactMap { candidate -> (Int, Int, Int, Int, IPAddress)? in
       guard candidate.address.family == family, let addressOrder = addressRank(of: candidate),
-        let interfaceOrder = interfaceRank(of: candidate)
+        let interfaceOrder = interfaceRank(of: candidate, sessionInterfaces: sessionInterfaces)
       else { return nil }
       let subnetOrder = candidate.subnetContains(remote) ? 0 : 1
       let changeOrder = candidate.address == current ? 0 : 1
@@ -157,11 +158,11 @@ package struct NextHopSelector: Sendable {
   }
 
   /// Ranks the interface of an address, with 0 as the best. Returns nil if the interface is unrelated to the peer.
-  private func interfaceRank(of candidate: LocalAddress) -> Int? {
+  ///
+  /// - Parameter sessionInterfaces: The interfaces that have the session's local address.
+  private func interfaceRank(of candidate: LocalAddress, sessionInterfaces: Set<String>) -> Int? {
     let isOnPath = candidate.interface == link.interface
-    let hasSessionAddress = addresses.contains {
-      $0.address == local && $0.interface == candidate.interface
-    }
+    let hasSessionAddress = sessionInterfaces.contains(candidate.interface)
     switch link.distance {
     case .onLink: return isOnPath ? 0 : hasSessionAddress ? 1 : nil
     case .remote: return hasSessionAddress ? 0 : isOnPath ? 1 : nil

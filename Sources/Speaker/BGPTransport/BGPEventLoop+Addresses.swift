@@ -40,11 +40,7 @@ extension BGPEventLoop {
   }
 
   /// Updates the next hops of one connection.
-  ///
-  /// - Parameter interfaces: The current interfaces, or nil to read them from the kernel.
-  func updateNextHops(
-    of id: ConnectionID, channel: any Channel, interfaces: [NetworkInterface]? = nil
-  ) {
+  func updateNextHops(of id: ConnectionID, channel: any Channel, interfaces: [NetworkInterface]) {
     guard let old = stateMachine.addresses(of: id),
       let settings = stateMachine.settings(of: id.peer),
       let new = addresses(of: channel, settings: settings, previous: old, interfaces: interfaces)

@@ -49,8 +49,11 @@ extension BGPEventLoop {
 
   /// Accepts an incoming connection. Returns nil if no peer with this address is allowed to connect.
   func accept(_ channel: any Channel) -> ConnectionID? {
-    guard let addresses = addresses(of: channel, settings: nil) else { return nil }
-    let interface = InterfaceAddresses.interfaceName(for: addresses.local)
+    let interfaces = (try? NetworkInterface.all()) ?? []
+    guard let addresses = addresses(of: channel, settings: nil, interfaces: interfaces) else {
+      return nil
+    }
+    let interface = interfaces.first(with: addresses.local)?.name
     var connection: ConnectionID?
     var device: String?
     try? channel.withDescriptor { device = try TCPOptions.device(of: $0) }
@@ -67,7 +70,7 @@ extension BGPEventLoop {
       return accepted.actions
     }
     // The next hops depend on the peer's settings, which were not known until now.
-    if let connection { updateNextHops(of: connection, channel: channel) }
+    if let connection { updateNextHops(of: connection, channel: channel, interfaces: interfaces) }
     return connection
   }
 

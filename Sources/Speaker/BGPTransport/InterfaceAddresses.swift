@@ -3,11 +3,10 @@ import LinuxNetwork
 import NIOCore
 import NetworkAddresses
 
-/// Looks up interfaces by address.
-enum InterfaceAddresses {
-  /// Returns the name of the interface that has the given address, or nil if there is none.
-  static func interfaceName(for address: IPAddress) -> String? {
-    (try? System.enumerateDevices())?.first { $0.address?.ip == address }?.name
+extension [NetworkInterface] {
+  /// Returns the first interface that has an address.
+  func first(with address: IPAddress) -> NetworkInterface? {
+    first { $0.addresses.contains { $0.address == address } }
   }
 }
 
@@ -33,7 +32,7 @@ extension PeerLink {
   init(
     from local: IPAddress, to remote: IPAddress, device: String?, _ interfaces: [NetworkInterface]
   ) {
-    let own = interfaces.first { $0.addresses.contains { $0.address == local } }
+    let own = interfaces.first(with: local)
     let deviceIndex = interfaces.first { $0.name == device }?.index
     // A link-local peer is always on the same link as the session's local address.
     if !remote.isLinkLocal,

@@ -20,24 +20,18 @@ package struct KernelAddresses: Sendable, Hashable {
   /// The node's own addresses, excluding loopback addresses, link-local addresses and those added by service proxies.
   package var configuredAddresses: Set<IPAddress> = []
 
-  /// The dummy interfaces that service proxies use for Service addresses.
-  private static let serviceProxyInterfaces: Set = ["kube-ipvs0", "kube-dummy-if"]
+  /// The name of the interface that a service proxy assigns Service addresses to, if there is one.
+  private var serviceProxyInterface: String?
 
   /// Whether the kernel replies to ARP requests for the addresses of all Services.
   package var repliesToARPForServices: Bool {
-    Self.serviceProxyInterfaces.contains { networks[$0] != nil }
-      && arpIgnoreByLink.values.contains { $0 == 0 || $0 == 3 }
+    serviceProxyInterface != nil && arpIgnoreByLink.values.contains { $0 == 0 || $0 == 3 }
   }
 
-  private var hostSubnets: Set<CIDRBlock> {
-    Set(networks.filter { !Self.serviceProxyInterfaces.contains($0.key) }.values.joined())
-  }
-
-  /// Compares everything that affects elections. The addresses of service proxies are ignored, because they change
-  /// with every Service.
+  /// Compares everything that affects elections.
   func isEquivalent(to other: Self) -> Bool {
     configuredAddresses == other.configuredAddresses && primaryAddresses == other.primaryAddresses
-      && hostSubnets == other.hostSubnets
+      && Set(networks.values.joined()) == Set(other.networks.values.joined())
       && repliesToARPForServices == other.repliesToARPForServices
   }
 
@@ -72,6 +66,7 @@ package struct KernelAddresses: Sendable, Hashable {
         interfaceNamesByAddress[address] = interface.name
       }
     }
+    serviceProxyInterface = interfaces.first(where: \.belongsToServiceProxy)?.name
     configuredAddresses = Self.configuredAddresses(on: interfaces)
     guard let all = Self.readARPIgnore(for: "all") else { return }
     for link in links {
@@ -80,8 +75,8 @@ package struct KernelAddresses: Sendable, Hashable {
   }
 
   private static func configuredAddresses(on interfaces: [NetworkInterface]) -> Set<IPAddress> {
-    let addresses = interfaces.filter { !serviceProxyInterfaces.contains($0.name) }
-      .flatMap(\.addresses).filter { !$0.flags.contains(.dadFailed) }.map(\.address)
+    let addresses = interfaces.flatMap(\.addresses).filter { !$0.flags.contains(.dadFailed) }.map(
+      \.address)
     return Set(addresses.filter { !$0.isLoopback && !$0.isLinkLocal })
   }
 
@@ -90,10 +85,17 @@ package struct KernelAddresses: Sendable, Hashable {
   }
 
   /// Returns the first link on which the kernel itself replies for an address, or nil if there is none.
+  ///
+  /// An address of a service proxy is looked up in the calling thread's network namespace.
   package func arpExposure(of address: IPAddress) -> ARPExposure? {
-    guard case .v4(let address) = address, let interface = interfaceNamesByAddress[address] else {
-      return nil
+    guard case .v4(let ipv4) = address else { return nil }
+    let isServiceProxyAddress = {
+      repliesToARPForServices && (try? RouteLookup(to: address))?.isLocal == true
     }
+    guard
+      let interface = interfaceNamesByAddress[ipv4]
+        ?? (isServiceProxyAddress() ? serviceProxyInterface : nil)
+    else { return nil }
     let exposed = arpIgnoreByLink.filter { link, value in
       switch value {
       // The kernel replies for any local address. `arp_ignore=3` excludes addresses with host scope.

@@ -46,6 +46,27 @@ struct InterfaceMonitorNamespaceTests {
     }
   }
 
+  @Test(arguments: [("br0", 300), ("kube-ipvs0", 0), ("kube-dummy-if", 0)])
+  func `A dump yields one change for an interface, without the addresses of a service proxy`(
+    name: String, addressCount: Int
+  ) async throws {
+    try await TestNamespace.with { namespaces in
+      let namespace = namespaces[0]
+      try await namespace.ip("link", "add", name, "type", "bridge")
+      try await namespace.run(
+        "sh", "-c", "seq 300 | sed 's|.*|address add fd00::&/128 dev \(name)|' | ip -batch -")
+      let changes = try await monitorInterfaces(in: namespace) { _ in
+        true
+      } whenReady: {
+      }
+      let addressCounts = changes.compactMap { change -> Int? in
+        guard case .updated(let interface) = change, interface.name == name else { return nil }
+        return interface.addresses.count
+      }
+      #expect(addressCounts == [addressCount])
+    }
+  }
+
   @Test(arguments: [
     ("link set a0 up", true), ("link set b0 mtu 1400", true), ("link delete a0", true),
     ("address add 192.0.2.1/24 dev a0", true), ("address add 2001:db8::1/64 dev b0", true),

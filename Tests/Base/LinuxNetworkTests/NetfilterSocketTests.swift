@@ -165,7 +165,7 @@ struct NetfilterSocketTests {
       try await client.run("python3", "-c", Self.connectionScript)
 
       func list() async throws -> [UnrepliedConnection] {
-        try await withSocket(in: node) { try $0.unrepliedConnections() }
+        try await withSocket(in: node) { try $0.unrepliedConnections { _ in true } }
       }
       func summary(_ connections: [UnrepliedConnection]) -> Set<String> {
         Set(

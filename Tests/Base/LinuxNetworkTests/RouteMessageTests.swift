@@ -11,7 +11,7 @@ import Testing
     for (step, bytes) in try RouteRecording.datagrams() {
       if isFound && step != lastStep { break }
       isFound = step == lastStep
-      for message in RouteMessage.decode(bytes.span.bytes) { _ = table.apply(message.body) }
+      for message in RouteMessage.decode(bytes.span.bytes) { table.apply(message.body) }
     }
     return table
   }
@@ -151,7 +151,7 @@ import Testing
           in: 0...255, using: &generator)
       }
       var table = InterfaceTable()
-      for message in RouteMessage.decode(bytes.span.bytes) { _ = table.apply(message.body) }
+      for message in RouteMessage.decode(bytes.span.bytes) { table.apply(message.body) }
       _ = table.interfaces
     }
   }

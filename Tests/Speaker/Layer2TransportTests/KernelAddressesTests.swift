@@ -61,4 +61,22 @@ import Testing
       #expect(found.contains("Received 1 response(s)") == isExposed)
     }
   }
+
+  @Test(.tags(.namespaces), .needsNamespaces)
+  func `Only the addresses that a service proxy has assigned are exposed`() async throws {
+    try await TestNamespace.with { namespaces in
+      let node = namespaces[0]
+      for name in ["eth0", "kube-ipvs0"] {
+        try await node.ip("link", "add", name, "type", "bridge")
+      }
+      try await node.ip("addr", "add", "203.0.113.7/32", "dev", "kube-ipvs0")
+      let holders = try await NetworkThread.run(name: "reader", in: node.networkNamespace) {
+        let kernel = KernelAddresses(try NetworkInterface.all(), links: ["eth0"])
+        return [Self.target, IPv4Address(rawValue: 0xcb00_7108)].map {
+          kernel.arpExposure(of: .v4($0))?.interface
+        }
+      }
+      #expect(holders == ["kube-ipvs0", nil])
+    }
+  }
 }

@@ -84,10 +84,10 @@ package struct NetfilterSocket: ~Copyable, Sendable {
       var writer = NetfilterWriter()
       // Family 0 selects all families.
       writer.writeMessage(type, flags: NLM_F_DUMP, sequence: 1, family: 0)
-      for message in try exchange(writer.bytes, operation: "list chains and rules", isDump: true) {
-        switch message.body {
+      try exchange(writer.bytes, operation: "list chains and rules", isDump: true) {
+        switch $0.body {
         case .chain(let chain?), .rule(let chain?, _): found.append(chain)
-        default: continue
+        default: break
         }
       }
     }
@@ -125,17 +125,24 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   }
 
   /// Returns the conntrack entries that have seen no reply and have no destination NAT.
-  package func unrepliedConnections() throws(LinuxError) -> [UnrepliedConnection] {
+  ///
+  /// - Parameter isIncluded: Selects the entries to return. During a port scan, there are too many to keep in memory.
+  package func unrepliedConnections(where isIncluded: (UnrepliedConnection) -> Bool)
+    throws(LinuxError) -> [UnrepliedConnection]
+  {
     var writer = NetfilterWriter()
     writer.writeMessage(IPCTNL_MSG_CT_GET, flags: NLM_F_DUMP, sequence: 1, family: 0) {
       // Kernels before 5.18 ignore this filter and list all connections.
       $0.writeInteger(CTA_STATUS, UInt32(0))
       $0.writeInteger(CTA_STATUS_MASK, UnrepliedConnection.excludedStatus)
     }
-    return try exchange(writer.bytes, operation: "list connections", isDump: true).compactMap {
-      guard case .unrepliedConnection(let connection) = $0.body else { return nil }
-      return connection
+    var found: [UnrepliedConnection] = []
+    try exchange(writer.bytes, operation: "list connections", isDump: true) {
+      if case .unrepliedConnection(let connection) = $0.body, isIncluded(connection) {
+        found.append(connection)
+      }
     }
+    return found
   }
 
   /// Calls `body` for each open TCP connection that has destination NAT. The connections are streamed because there may

@@ -128,9 +128,9 @@ final class HostRulesReconciler: Reconciler {
   private func deleteStaleConnections(_ socket: borrowing NetfilterSocket) {
     guard state.withLock({ $0.rules.takeDueConntrackScan(now: time.now) }) else { return }
     do {
-      let connections = try socket.unrepliedConnections()
-      let stale = state.withLock { state in
-        connections.filter { HostRuleElement($0).map(state.rules.contains) ?? false }
+      let rules = state.withLock(\.rules)
+      let stale = try socket.unrepliedConnections {
+        HostRuleElement($0).map(rules.contains) ?? false
       }
       try socket.deleteConnections(stale)
     } catch {
