@@ -3,7 +3,6 @@ package enum AddressParsingError: Error, Hashable {
   case malformedAddress(String)
   case malformedPrefixLength(String, AddressFamily)
   case missingPrefixLength(IPAddress)
-  case mappedAddress(IPAddress)
   case mixedFamilies(IPAddress, IPAddress)
   case reversedRange(IPAddress, IPAddress)
 }
@@ -17,8 +16,6 @@ extension AddressParsingError: CustomStringConvertible {
       "\"\(text)\" is not a valid \(family) prefix length: must be between 0 and \(family.bitWidth)\(text.strayCharacterHint)"
     case .missingPrefixLength(let address):
       "\(address) has no prefix length: use \(CIDRBlock(address)) for a single address"
-    case .mappedAddress(let address):
-      "\(address) is an IPv4-mapped IPv6 address: use \(address.unmapped) instead"
     case .mixedFamilies(let first, let last):
       "the range from \(first) to \(last) mixes IPv4 and IPv6"
     case .reversedRange(let first, let last):

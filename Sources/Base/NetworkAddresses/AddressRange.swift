@@ -21,8 +21,8 @@ package struct AddressRange: Sendable, Hashable {
     self = range
   }
 
-  /// Parses one entry of a pool's `addresses`: `address/length` (host bits are cleared), `first-last` (spaces around
-  /// either address are allowed), or a single address. IPv4-mapped addresses and mixed families are rejected.
+  /// Parses one entry of a pool's `addresses`: `address/length` (host bits are cleared), `first-last` (whitespace
+  /// around either address is allowed), or a single address. An IPv4-mapped address counts as IPv4.
   package init(notation text: String) throws(AddressParsingError) {
     if text.contains("/") {
       self.init(try CIDRBlock(notation: text))
@@ -45,8 +45,7 @@ package struct AddressRange: Sendable, Hashable {
     _ text: some StringProtocol
   ) throws(AddressParsingError) -> IPAddress {
     guard let address = IPAddress(text) else { throw .malformedAddress(String(text)) }
-    guard !address.isIPv4Mapped else { throw .mappedAddress(address) }
-    return address
+    return address.unmapped
   }
 
   package var family: AddressFamily { first.family }
@@ -90,13 +89,6 @@ package struct AddressRange: Sendable, Hashable {
 
 extension AddressRange: LosslessStringConvertible {
   package var description: String { "\(first)-\(last)" }
-}
-
-extension Substring {
-  fileprivate var trimmingSpaces: Substring {
-    let head = drop { $0 == " " }
-    return head.dropLast(head.reversed().prefix { $0 == " " }.count)
-  }
 }
 
 extension AddressRange {

@@ -29,20 +29,21 @@ package struct CIDRBlock: Sendable, Hashable {
     self = block
   }
 
-  /// Parses `address/length` and clears the host bits. The length must not have leading zeros. IPv4-mapped addresses
-  /// are rejected, because their family would be ambiguous for lengths from 96 to 128.
+  /// Parses `address/length` and clears the host bits. As with Go's `net.ParseCIDR`, the length may have leading zeros,
+  /// and a block of IPv4-mapped addresses is an IPv4 block: `::ffff:10.0.0.0/120` is `10.0.0.0/24`.
   package init(notation text: String) throws(AddressParsingError) {
     let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
     guard let part = parts.first, let address = IPAddress(part) else {
       throw .malformedAddress(String(parts.first ?? ""))
     }
-    guard !address.isIPv4Mapped else { throw .mappedAddress(address) }
     guard parts.count == 2 else { throw .missingPrefixLength(address) }
-    let width = address.family.bitWidth
-    guard let length = parseDecimal(Array(parts[1].utf8)[...], maximum: width),
+    guard parts[1].first?.isNumber == true, let length = Int(parts[1]),
       let block = CIDRBlock(address, prefixLength: length)
     else { throw .malformedPrefixLength(String(parts[1]), address.family) }
-    self = block
+    // The first address of a block is IPv4-mapped only if the length is at least 96.
+    let first = block.address.unmapped
+    let removedBits = address.family.bitWidth - first.family.bitWidth
+    self = CIDRBlock(first, prefixLength: length - removedBits) ?? block
   }
 
   package var family: AddressFamily { address.family }

@@ -69,12 +69,6 @@ package enum IPAddress: Sendable, Hashable, Comparable {
     return .v4(mapped)
   }
 
-  /// Whether this is an IPv4-mapped IPv6 address (RFC 4291 §2.5.5.2).
-  package var isIPv4Mapped: Bool {
-    guard case .v6(let address) = self else { return false }
-    return address.mappedIPv4 != nil
-  }
-
   package var isLoopback: Bool {
     switch self {
     case .v4(let address): address.isLoopback

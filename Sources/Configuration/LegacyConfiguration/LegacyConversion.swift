@@ -108,7 +108,7 @@ package struct LegacyConversion: Sendable {
     object.metadata.name = name
     // Write single addresses as CIDRs, because upstream does not accept bare addresses.
     object.spec.addresses = object.spec.addresses.map { entry in
-      IPAddress(entry).map { "\(entry)/\($0.family.bitWidth)" } ?? entry
+      IPAddress(entry).map { "\(entry)/\($0.family.bitWidth)" } ?? entry.trimmingSpaces
     }
     pools.append(object)
     switch (pool.protocol, pool.advertisements) {

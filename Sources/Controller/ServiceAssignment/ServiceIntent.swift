@@ -157,12 +157,12 @@ package struct ServiceIntent: Sendable, Hashable {
     if let field { texts = [field] }
     if let annotation {
       texts = annotation.split(separator: ",", omittingEmptySubsequences: false)
-        .map { String($0.trimmingSpaces) }
+        .map(\.trimmingSpaces)
     }
     guard texts.count <= 2 else { throw .tooManyAddresses(texts) }
     let addresses = try texts.map { (text) throws(RequestError) in
       guard let address = IPAddress(text) else { throw .invalidAddress(String(text.prefix(100))) }
-      return address
+      return address.unmapped
     }
     if addresses.count == 2, addresses[0].family == addresses[1].family {
       throw .sameFamily(addresses[0], addresses[1])
@@ -207,13 +207,6 @@ extension FamilyRequirement {
     case .preferDual: true
     case .single, .requireDual: false
     }
-  }
-}
-
-extension Substring {
-  fileprivate var trimmingSpaces: Substring {
-    let head = drop { $0 == " " || $0 == "\t" }
-    return head.dropLast(head.reversed().prefix { $0 == " " || $0 == "\t" }.count)
   }
 }
 

@@ -1,3 +1,5 @@
+internal import NetworkAddresses
+
 extension ClientConfiguration {
   /// The mount path of a Pod's service account volume.
   package static let serviceAccountRoot = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -49,8 +51,5 @@ extension ClientConfiguration {
 
 /// Decodes bytes as UTF-8 and trims leading and trailing whitespace.
 func trimmedText(_ bytes: [UInt8]) -> String {
-  let isSpace = { (byte: UInt8) in byte == 0x20 || (0x09...0x0D).contains(byte) }
-  let start = bytes.firstIndex { !isSpace($0) } ?? bytes.endIndex
-  let end = bytes.lastIndex { !isSpace($0) }.map { $0 + 1 } ?? start
-  return String(decoding: bytes[start..<end], as: UTF8.self)
+  String(decoding: bytes, as: UTF8.self).trimmingSpaces
 }

@@ -11,6 +11,12 @@ import Testing
       ("2001:db8::5", ["2001:db8::5/128"]),
       ("10.0.0.77/24", ["10.0.0.0/24"]),
       ("10.0.0.0-10.0.0.255", ["10.0.0.0/24"]),
+      ("::ffff:10.0.0.0-::ffff:a00:ff", ["10.0.0.0/24"]),
+      ("10.0.0.0-::ffff:10.0.0.255", ["10.0.0.0/24"]),
+      ("::ffff:10.0.0.7/120", ["10.0.0.0/24"]),
+      ("::ffff:10.0.0.7/96", ["0.0.0.0/0"]),
+      ("::ffff:10.0.0.7/95", ["::fffe:0:0/95"]),
+      ("10.0.0.0/0024", ["10.0.0.0/24"]),
       ("  10.0.0.1 -  10.0.0.6  ", ["10.0.0.1/32", "10.0.0.2/31", "10.0.0.4/31", "10.0.0.6/32"]),
       (
         "10.0.0.250-10.0.1.4",
@@ -40,6 +46,19 @@ import Testing
     #expect(range.blocks.map(\.description) == blocks)
   }
 
+  /// The characters are those of Go's `unicode.IsSpace`.
+  @Test func `Exactly the whitespace that Go trims may surround the ends of a range`() {
+    let spaces: [UInt32] =
+      Array(0x09...0x0D) + [0x20, 0x85, 0xA0, 0x1680] + Array(0x2000...0x200A)
+      + [0x2028, 0x2029, 0x202F, 0x205F, 0x3000]
+    let candidates = (Array<UInt32>(0...0x3100) + [0xFEFF]).compactMap { Unicode.Scalar($0) }
+    let accepted = candidates.filter {
+      AddressRange("\($0)10.0.0.1\($0)-\($0)10.0.0.9\($0)")?.description == "10.0.0.1-10.0.0.9"
+    }
+    #expect(accepted.map(\.value) == spaces)
+    #expect(AddressRange("10.0.0.1 -\r\n10.0.0.9\r\n")?.count == 9)
+  }
+
   static func invalidEntries() throws -> [(text: String, error: AddressParsingError)] {
     func address(_ text: String) throws -> IPAddress { try #require(IPAddress(text)) }
     return try [
@@ -51,11 +70,10 @@ import Testing
       ("10.0.0.9-10.0.0.1", .reversedRange(address("10.0.0.9"), address("10.0.0.1"))),
       ("10.0.0.1-::1", .mixedFamilies(address("10.0.0.1"), address("::1"))),
       ("::1-10.0.0.1", .mixedFamilies(address("::1"), address("10.0.0.1"))),
-      ("::ffff:10.0.0.1-::ffff:10.0.0.9", .mappedAddress(address("::ffff:10.0.0.1"))),
       ("10.0.0.0/33", .malformedPrefixLength("33", .ipv4)),
       ("fe80::1%eth0-fe80::2", .malformedAddress("fe80::1%eth0")),
       ("10.0.0.1\u{2013}10.0.0.9", .malformedAddress("10.0.0.1\u{2013}10.0.0.9")),
-      ("10.0.0.1\u{a0}- 10.0.0.9", .malformedAddress("10.0.0.1\u{a0}")),
+      ("10.0.0.1\u{a0}/32", .malformedAddress("10.0.0.1\u{a0}")),
       ("10.0.0.0/2\u{ff14}", .malformedPrefixLength("2\u{ff14}", .ipv4)),
     ]
   }

@@ -39,16 +39,12 @@ import Testing
       (" 10.0.0.0/24", .malformedAddress(" 10.0.0.0")),
       ("10.0.0.0/33", .malformedPrefixLength("33", .ipv4)),
       ("10.0.0.0/", .malformedPrefixLength("", .ipv4)),
-      ("10.0.0.0/08", .malformedPrefixLength("08", .ipv4)),
+      ("10.0.0.0/+8", .malformedPrefixLength("+8", .ipv4)),
       ("10.0.0.0/-1", .malformedPrefixLength("-1", .ipv4)),
       ("10.0.0.0/24/8", .malformedPrefixLength("24/8", .ipv4)),
       ("10.0.0.0/999999999999999999999", .malformedPrefixLength("999999999999999999999", .ipv4)),
       ("10.0.0.0/255.0.0.0", .malformedPrefixLength("255.0.0.0", .ipv4)),
       ("2001:db8::/129", .malformedPrefixLength("129", .ipv6)),
-      (
-        "::ffff:10.0.0.0/120",
-        .mappedAddress(.v6(IPv6Address(rawValue: 0xffff_0a00_0000)))
-      ),
     ] as [(String, AddressParsingError)])
   func `An invalid block is rejected with the cause`(text: String, expected: AddressParsingError) {
     #expect(throws: expected) { try CIDRBlock(notation: text) }

@@ -83,10 +83,8 @@ struct AddressLiteral: CustomTestStringConvertible {
     let plain = try #require(IPAddress("10.0.0.5"))
     #expect(mapped != plain)
     #expect(mapped.family == .ipv6)
-    #expect(mapped.isIPv4Mapped)
     #expect(mapped.unmapped == plain)
     #expect(plain.unmapped == plain)
-    #expect(!plain.isIPv4Mapped)
     #expect(
       IPv6Address(rawValue: 0xffff_0a00_0005).description == "::ffff:10.0.0.5")
   }

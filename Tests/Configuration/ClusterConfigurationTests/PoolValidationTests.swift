@@ -51,9 +51,6 @@ struct PoolValidationTests {
       "mixed families", pool("a", ["10.0.0.1-fd00::1"]), .invalidAddress, "spec.addresses[0]",
       "fd00::1"),
     Row(
-      "IPv4-mapped", pool("a", ["::ffff:10.0.0.0/120"]), .invalidAddress, "spec.addresses[0]",
-      "mapped"),
-    Row(
       "leading zero", pool("a", ["010.0.0.0/24"]), .invalidAddress, "spec.addresses[0]",
       "\"010.0.0.0\""),
     Row(

@@ -320,6 +320,11 @@ struct ServiceIntentTests {
       Row(
         field: "203.0.113.1", annotation: "203.0.113.1",
         expected: .failure(.bothFieldAndAnnotation)),
+      Row(
+        field: nil, annotation: "203.0.113.1,\r\n\u{a0}2001:db8::1\n",
+        expected: .success([ip("203.0.113.1"), ip("2001:db8::1")])),
+      Row(field: nil, annotation: "::ffff:203.0.113.1", expected: .success([ip("203.0.113.1")])),
+      Row(field: "::ffff:203.0.113.1", annotation: nil, expected: .success([ip("203.0.113.1")])),
       Row(field: "x", annotation: nil, expected: .failure(.invalidAddress("x"))),
       Row(field: nil, annotation: "203.0.113.1,", expected: .failure(.invalidAddress(""))),
       Row(

@@ -18,7 +18,7 @@ extension Service {
 
   /// The `loadBalancerSourceRanges`, trimmed because the API server allows surrounding spaces.
   package var trimmedSourceRanges: [String] {
-    (spec?.loadBalancerSourceRanges ?? []).map { $0.filter { $0 != " " } }
+    (spec?.loadBalancerSourceRanges ?? []).map(\.trimmingSpaces)
   }
 }
 

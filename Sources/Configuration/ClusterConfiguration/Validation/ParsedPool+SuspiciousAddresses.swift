@@ -31,11 +31,10 @@ extension ParsedPool {
 
   /// Returns a warning if a CIDR has host bits set. The host bits are ignored, so the pool covers the whole block.
   private static func hostBitsWarning(for range: AddressRange, notation: String) -> String? {
-    guard let slash = notation.firstIndex(of: "/"), let specified = IPAddress(notation[..<slash]),
-      specified != range.first
+    guard let block = CIDRBlock(notation),
+      let specified = IPAddress(notation.prefix { $0 != "/" })?.unmapped, specified != range.first
     else { return nil }
-    let length = notation[slash...]
     return
-      "has host bits set and covers all of \(range.first)-\(range.last): use \(range.first)\(length) if that is intended, or a range such as \(specified)-\(range.last)"
+      "has host bits set and covers all of \(range.first)-\(range.last): use \(block) if that is intended, or a range such as \(specified)-\(range.last)"
   }
 }

@@ -1,4 +1,5 @@
 package import KubernetesAPI
+import NetworkAddresses
 
 /// A CPU architecture for which the image can be built.
 package enum Architecture: String, Sendable, CaseIterable {
@@ -11,7 +12,7 @@ package enum Architecture: String, Sendable, CaseIterable {
   /// Parses a comma-separated list, or returns `nil` if it contains an unknown name.
   package static func parse(list: String) -> [Architecture]? {
     let names = list.split(separator: ",")
-    let architectures = names.compactMap { Architecture(rawValue: String($0).trimmingSpaces) }
+    let architectures = names.compactMap { Architecture(rawValue: $0.trimmingSpaces) }
     return architectures.count == names.count ? architectures : nil
   }
 

@@ -1,5 +1,6 @@
 import KubernetesAPI
 import MetalLBAPI
+import NetworkAddresses
 
 /// Renders the `frr-k8s` DaemonSet, which runs FRR on every node that has a speaker. FRR is configured through
 /// `FRRConfiguration` objects, and each speaker writes one such object.

@@ -172,10 +172,3 @@ extension Toleration {
       key: "node-role.kubernetes.io/\($0)", operator: .exists, effect: .noSchedule)
   }
 }
-
-extension String {
-  var trimmingSpaces: String {
-    let tail = drop(while: \.isWhitespace)
-    return String(tail.reversed().drop(while: \.isWhitespace).reversed())
-  }
-}

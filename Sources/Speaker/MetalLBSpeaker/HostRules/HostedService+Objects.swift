@@ -18,7 +18,7 @@ extension HostedService {
       .compactMap { IPAddress($0)?.unmapped }
     let addresses = Set(info.addresses + external)
     guard !addresses.isEmpty else { return nil }
-    let ranges = service.info.ports.sourceRanges.map { CIDRBlock($0.trimmed) }
+    let ranges = service.info.ports.sourceRanges.map { CIDRBlock($0.trimmingSpaces) }
     // A range that cannot be parsed allows no clients.
     let sources = Set(ranges.map { $0 ?? Self.unmatchableRange })
     self.init(
@@ -30,13 +30,4 @@ extension HostedService {
   }
 
   private static let unmatchableRange = CIDRBlock(.v4(IPv4Address(rawValue: 0)))
-}
-
-extension String {
-  fileprivate var trimmed: Substring {
-    var text = self[...]
-    while text.first?.isWhitespace == true { text.removeFirst() }
-    while text.last?.isWhitespace == true { text.removeLast() }
-    return text
-  }
 }
