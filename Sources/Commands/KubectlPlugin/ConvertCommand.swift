@@ -1,7 +1,6 @@
 package import ArgumentParser
 import ChangePlanning
 import ClusterAccess
-import ErrorText
 import FoundationEssentials
 import KubernetesAPI
 import KubernetesClient
@@ -36,11 +35,11 @@ package struct ConvertCommand: AsyncParsableCommand {
       """)
 
   @Option(
-    name: [.customShort("f"), .long],
+    name: [.customShort("f"), .long], parsing: .singleValue,
     help: ArgumentHelp(
-      "File that contains the ConfigMap, AddressPools or a vendor pack. Use - for standard input.",
+      "File or directory that contains the ConfigMap, AddressPools or a vendor pack. Use - for standard input. Can be repeated.",
       valueName: "file"))
-  var filename: String?
+  var filename: [String] = []
 
   @Flag(
     help: "Treat the input as the value of the ConfigMap's \"config\" key instead of a manifest.")
@@ -61,7 +60,7 @@ package struct ConvertCommand: AsyncParsableCommand {
   package init() {}
 
   package func validate() throws {
-    guard (filename != nil) != fromCluster else {
+    guard filename.isEmpty == fromCluster else {
       throw ValidationError("Specify either --filename or --from-cluster.")
     }
     guard !onlyData || !fromCluster else {
@@ -71,14 +70,15 @@ package struct ConvertCommand: AsyncParsableCommand {
 
   package func run() async throws {
     do {
-      let text = try filename.map(readText)
+      let files = try InputFile.read(filename)
+      let documents = onlyData ? [] : try files.flatMap { try $0.documents() }
       let file = outputFile.map { URL(filePath: $0) }
-      if let text, let document = try? JSONValue(yaml: text), VendorPack.isPack(document) {
-        let pack = try VendorPack(document)
+      if documents.count == 1, VendorPack.isPack(documents[0]) {
+        let pack = try VendorPack(documents[0])
         for warning in pack.warnings { writeToStandardError("warning: \(warning)") }
         try writeOutput(pack.values.yamlText(), to: file)
       } else {
-        try await readInput(text).writeConvertedResources(
+        try await readInput(files, documents: documents).writeConvertedResources(
           namespace: cluster.specifiedNamespace, createsSecrets: secrets, to: file)
       }
     } catch {
@@ -87,15 +87,18 @@ package struct ConvertCommand: AsyncParsableCommand {
     }
   }
 
-  /// Parses the contents of the input file, or reads the cluster if there is no file.
-  private func readInput(_ text: String?) async throws -> ConversionInput {
-    guard let text else {
+  private func readInput(_ files: [InputFile], documents: [JSONValue]) async throws
+    -> ConversionInput
+  {
+    if fromCluster {
       let client = try await cluster.makeClient("convert")
       return try await ConversionInput(
         reading: client,
         namespace: try await cluster.resolveNamespace(client))
     }
-    return onlyData ? ConversionInput(data: text) : try ConversionInput(manifests: text)
+    guard onlyData else { return try ConversionInput(objects: documents) }
+    guard files.count == 1 else { throw ValidationError("--only-data accepts only one file.") }
+    return ConversionInput(data: files[0].bytes)
   }
 }
 
@@ -133,39 +136,18 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
       guard url.pathComponents.starts(with: Self.directory.pathComponents) else {
         throw ValidationError("--source \(source) is outside \(Self.directory.path)")
       }
-      let text = try readText(url.path)
-      let input = onlyData ? ConversionInput(data: text) : try ConversionInput(manifests: text)
+      let file = InputFile(name: url.path, bytes: try readFile(url.path))
+      var input =
+        onlyData
+        ? ConversionInput(data: file.bytes) : try ConversionInput(objects: file.documents())
+      // Upstream's tool ignores unknown keys, and the scripts that call it must keep working.
+      input.skipsUnknownKeys = true
       try input.writeConvertedResources(
         to: stdout ? nil : Self.directory.appending(path: "resources.yaml"))
     } catch {
       writeError(error)
       throw ExitCode.failure
     }
-  }
-}
-
-/// Returns the contents of a text file.
-///
-/// - Parameter path: The file's path, or `-` for standard input.
-/// - Throws: A `ValidationError` that includes the path.
-func readText(_ path: String) throws -> String {
-  do {
-    guard path == "-" else { return try String(contentsOf: URL(filePath: path), encoding: .utf8) }
-    return try readStandardInput()
-  } catch {
-    throw ValidationError("cannot read \(path): \(error.plainText)")
-  }
-}
-
-/// Reads a text file and parses its contents.
-///
-/// - Throws: A `ValidationError` that includes the path.
-func parseFile<Value>(_ path: String, _ parse: (String) throws -> Value) throws -> Value {
-  let text = try readText(path)
-  do {
-    return try parse(text)
-  } catch {
-    throw ValidationError("\(path): \(error.plainText)")
   }
 }
 

@@ -47,10 +47,11 @@ struct InstallCommand: AsyncParsableCommand {
   var addresses: [String] = []
 
   @Option(
-    name: .shortAndLong,
+    name: .shortAndLong, parsing: .singleValue,
     help: ArgumentHelp(
-      "Manifest that contains a MetalLB resource. Use - for standard input.", valueName: "file"))
-  var filename: String?
+      "File or directory that contains a MetalLB resource. Use - for standard input. Can be repeated.",
+      valueName: "file"))
+  var filename: [String] = []
 
   @Flag(help: "Only check the cluster.")
   var dryRun = false
@@ -76,7 +77,7 @@ struct InstallCommand: AsyncParsableCommand {
   func run() async throws {
     let request = InstallRequest(
       image: image, architectures: architectures, addresses: addresses,
-      metalLB: try filename.map(readMetalLB))
+      metalLB: try readMetalLB(filename))
     try await options.withInstaller(commandName: "install") {
       try await $0.install(request, isDryRun: dryRun)
     }

@@ -138,7 +138,7 @@ package struct PlanCommand: AsyncParsableCommand {
 
   private func showMigrationReport() async throws {
     let report = try await cluster.exitingOnError {
-      let proposed = try filename.first.map(readMetalLB)
+      let proposed = try readMetalLB(filename)
       return try await cluster.makeInspector(commandName: "plan").migrationReport(with: proposed)
     }
     let text = report.text(.standardOutput())
@@ -165,9 +165,8 @@ package struct PlanCommand: AsyncParsableCommand {
     var changes: [ConfigurationChange] = []
     var secrets: [Secret] = []
     for path in filename {
-      let text = try readText(path)
-      changes += try ConfigurationChange.changes(manifest: text)
-      let objects = try JSONValue.objects(manifest: text)
+      let objects = try readObjects([path])
+      changes += try ConfigurationChange.changes(objects: objects)
       secrets += objects.filter { $0["kind"] == "Secret" }.compactMap {
         try? $0.decode(Secret.self)
       }

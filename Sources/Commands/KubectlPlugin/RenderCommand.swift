@@ -1,6 +1,6 @@
 package import ArgumentParser
+import ChangePlanning
 import KubernetesAPI
-import KubernetesYAML
 import MetalLBAPI
 import OperatorRendering
 import Reports
@@ -71,10 +71,11 @@ struct RenderOptions: ParsableArguments {
   var replicas = 1
 
   @Option(
-    name: .shortAndLong,
+    name: .shortAndLong, parsing: .singleValue,
     help: ArgumentHelp(
-      "Manifest that contains a MetalLB resource. Use - for standard input.", valueName: "file"))
-  var filename: String?
+      "File or directory that contains a MetalLB resource. Use - for standard input. Can be repeated.",
+      valueName: "file"))
+  var filename: [String] = []
 
   func validate() throws {
     guard apiPorts.allSatisfy({ 1...65535 ~= $0 }) else {
@@ -101,31 +102,44 @@ struct RenderOptions: ParsableArguments {
   /// Returns the MetalLB resource from `--filename`, or an empty resource.
   func makeMetalLB(namespace: String) throws -> MetalLB {
     var object =
-      try filename.map(readMetalLB) ?? MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
+      try readMetalLB(filename) ?? MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
+    if self.namespace == nil, let specified = object.metadata.namespace, specified != namespace {
+      throw ValidationError(
+        "the MetalLB resource is in namespace \(specified), not in \(namespace): change the file, or add --metallb-namespace \(specified)"
+      )
+    }
     object.metadata.namespace = namespace
     return object
   }
 }
 
-/// Reads the only MetalLB resource in a manifest, and warns about the other objects.
-func readMetalLB(_ path: String) throws -> MetalLB {
-  try parseFile(path) { text in
-    let objects = try JSONValue.objects(manifest: text)
-    let metalLBDocuments = objects.filter { $0["kind"] == "MetalLB" }
-    guard let document = metalLBDocuments.first, metalLBDocuments.count == 1 else {
-      throw ValidationError(
-        metalLBDocuments.isEmpty
-          ? "no MetalLB resource found"
-          : "expected one MetalLB resource, but found \(metalLBDocuments.count)")
-    }
-    for other in objects where other["kind"] != "MetalLB" {
-      let name = other[path: ["metadata", "name"]]?.stringValue ?? ""
-      writeToStandardError(
-        "warning: \(path): skipping \(other["kind"]?.stringValue ?? "object") \(name): only the MetalLB resource is used"
-      )
-    }
-    return try document.decode(MetalLB.self)
+/// Reads the only MetalLB resource in manifests, and warns about the other objects. Returns nil if there are no paths.
+func readMetalLB(_ paths: [String]) throws -> MetalLB? {
+  guard !paths.isEmpty else { return nil }
+  let source = paths.map { $0 == "-" ? "standard input" : $0 }.joined(separator: ", ")
+  let objects = try readObjects(paths)
+  let resources = objects.filter { $0["kind"] == "MetalLB" }
+  guard resources.count == 1 else {
+    throw ValidationError("\(source): expected one MetalLB resource, but found \(resources.count)")
   }
+  for other in objects where other["kind"] != "MetalLB" {
+    let name = other[path: ["metadata", "name"]]?.stringValue ?? ""
+    writeToStandardError(
+      "warning: \(source): skipping \(other["kind"]?.stringValue ?? "") \(name): only the MetalLB resource is used"
+    )
+  }
+  let metalLB: MetalLB
+  do {
+    metalLB = try StrictDecoder<MetalLB>().decode(resources[0])
+  } catch {
+    throw ValidationError("\(source): \(error)")
+  }
+  guard metalLB.metadata.name == MetalLB.singletonName else {
+    throw ValidationError(
+      "\(source): MetalLB \(metalLB.metadata.name): metadata.name: must be \(MetalLB.singletonName)"
+    )
+  }
+  return metalLB
 }
 
 extension Architecture: ExpressibleByArgument {}

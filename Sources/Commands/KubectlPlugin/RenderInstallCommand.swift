@@ -46,7 +46,7 @@ struct RenderInstallCommand: ParsableCommand {
         """)
     }
     print(try installation.manifest(), terminator: "")
-    guard options.filename != nil else { return }
+    guard !options.filename.isEmpty else { return }
     print("---\n\(try metalLB.jsonValue().yamlText())", terminator: "")
   }
 }

@@ -19,13 +19,15 @@ struct RenderLeftoversCommand: ParsableCommand {
         kubectl metallb render leftovers release.yaml
       """)
 
-  @Argument(help: "Manifest of the previous installation. Use - for standard input.") var manifest:
-    String
+  @Argument(
+    help:
+      "File or directory with the manifest of the previous installation. Use - for standard input.")
+  var manifest: String
 
   @OptionGroup var options: RenderOptions
 
   func run() throws {
-    let objects = try readObjects()
+    let objects = try readManifest()
     let installation = try options.makeInstallation()
     for reference in try installation.obsoleteObjects(in: objects) {
       print("---\n\(try reference.yamlText())", terminator: "")
@@ -35,18 +37,11 @@ struct RenderLeftoversCommand: ParsableCommand {
   /// Reads the manifest's objects. Input that is not a manifest is rejected, because the empty output would wrongly
   /// suggest that there are no leftovers. A Helm release object is also rejected, because deleting it would remove
   /// everything that the release installed.
-  private func readObjects() throws -> [JSONValue] {
-    let objects: [JSONValue]
-    do {
-      objects = try JSONValue.objects(manifest: readText(manifest))
-    } catch let error as YAMLError {
-      throw ValidationError("\(manifest): \(error)")
-    }
+  private func readManifest() throws -> [JSONValue] {
+    let objects = try readObjects([manifest])
     guard !objects.isEmpty else { throw ValidationError("\(manifest): no objects found") }
     for object in objects {
-      guard let kind = object["kind"]?.stringValue else {
-        throw ValidationError("\(manifest): not a Kubernetes manifest: a document has no kind")
-      }
+      let kind = object["kind"]?.stringValue ?? ""
       guard !object.declaresHelmRelease else {
         throw ValidationError(
           "\(manifest): a \(kind) only references a Helm release; pass the output of \"helm get manifest\" instead"

@@ -23,24 +23,3 @@ package func writeAll(_ bytes: [UInt8], to descriptor: Int32) {
     rest = rest.dropFirst(max(0, count))
   }
 }
-
-/// Reads standard input until EOF.
-///
-/// - Throws: An error if the `read` system call fails.
-func readStandardInput() throws(StandardInputError) -> String {
-  var contents: [UInt8] = []
-  var chunk = [UInt8](repeating: 0, count: 64 << 10)
-  while true {
-    let count = read(STDIN_FILENO, &chunk, chunk.count)
-    if count < 0, errno == EINTR { continue }
-    guard count >= 0 else {
-      throw StandardInputError(description: String(cString: strerror(errno)))
-    }
-    guard count > 0 else { return String(decoding: contents, as: UTF8.self) }
-    contents += chunk[..<count]
-  }
-}
-
-struct StandardInputError: Error, CustomStringConvertible {
-  var description: String
-}

@@ -24,10 +24,15 @@ extension LegacyDocument {
   ///
   /// - Parameter skipsUnknownKeys: Whether to ignore unknown keys. If false, an unknown key invalidates its entry.
   package static func read(_ text: String, skipsUnknownKeys: Bool = false) -> LegacyParseResult {
+    read(bytes: Array(text.utf8), skipsUnknownKeys: skipsUnknownKeys)
+  }
+
+  /// Like ``read(_:skipsUnknownKeys:)``, for the contents of a file.
+  package static func read(bytes: [UInt8], skipsUnknownKeys: Bool) -> LegacyParseResult {
     let unknownKeys = skipsUnknownKeys ? UnknownKeyCollector() : nil
     var reader = LegacyReader(unknownKeys: unknownKeys)
     do {
-      try reader.read(text)
+      try reader.read(bytes)
     } catch {
       reader.problems.append(error)
     }
@@ -42,8 +47,8 @@ extension LegacyDocument {
 
   /// Returns whether the text has a top-level key from any version of the format.
   package static func isDocument(_ text: String) -> Bool {
-    guard let root = try? LegacyReader.parseYAML(text), case .mapping(let mapping) = root.content
-    else { return false }
+    let documents = try? YAMLNode.documents(in: Array(text.utf8))
+    guard case .mapping(let mapping)? = documents?.first?.content else { return false }
     return mapping.contains { topLevelKeys.contains($0.key.text ?? "") }
   }
 }
@@ -54,8 +59,19 @@ private struct LegacyReader {
   var document = LegacyDocument()
   var problems: [LegacyProblem] = []
 
-  mutating func read(_ text: String) throws(LegacyProblem) {
-    guard let root = try Self.parseYAML(text), !root.isNull else { return }
+  mutating func read(_ bytes: [UInt8]) throws(LegacyProblem) {
+    let documents: [YAMLNode]
+    do throws(YAMLError) {
+      documents = try YAMLNode.documents(in: bytes)
+    } catch {
+      throw LegacyProblem(.invalidYAML, line: error.line, message: "invalid YAML: \(error.message)")
+    }
+    guard let root = documents.first else { return }
+    // The first document stays in effect, because upstream ignores the others.
+    if documents.count > 1 {
+      let message = "only the first YAML document is read: move all entries into it"
+      problems.append(LegacyProblem(.invalidYAML, line: documents[1].line, message: message))
+    }
     var mapping = try LegacyMapping(
       root, entry: .document, path: "", unknownKeyCollector: unknownKeys)
     if mapping.contains("communities") && mapping.contains("bgp-communities") {
@@ -107,28 +123,6 @@ private struct LegacyReader {
     } catch {
       problems.append(error)
       return nil
-    }
-  }
-
-  static func parseYAML(_ text: String) throws(LegacyProblem) -> YAMLNode? {
-    do throws(YAMLError) {
-      let documents = try YAMLNode.documents(in: text, limit: 2)
-      guard documents.count < 2 else {
-        throw YAMLError(
-          message: "expected a single YAML document, but found a second one",
-          line: documents[1].line)
-      }
-      return documents.first
-    } catch {
-      throw LegacyProblem(.invalidYAML, line: error.line, message: Self.message(for: error))
-    }
-  }
-
-  private static func message(for error: YAMLError) -> String {
-    switch error.kind {
-    case .duplicateKey(let key): "duplicate key \"\(key)\": remove one of them"
-    case .aliasing: error.message
-    case .scanner, .parser, .nesting, .other: "invalid YAML: \(error.message)"
     }
   }
 }

@@ -93,7 +93,14 @@ struct LegacyMapping {
   mutating func readInteger<Value: FixedWidthInteger>(_ key: String) throws(LegacyProblem) -> Value?
   {
     guard let node = read(key) else { return nil }
-    guard let value = Value(try string(node, keyPath(key))) else {
+    let yamlNumber: Value? =
+      switch node.value {
+      case .integer(let number)?: Value(exactly: number)
+      case .double(let number)?: Value(exactly: number)
+      default: nil
+      }
+    // Digits are always decimal. The other YAML spellings, such as `64_512` and `0xb3`, are also accepted.
+    guard let value = Value(try string(node, keyPath(key))) ?? yamlNumber else {
       throw typeMismatch(
         node, at: keyPath(key), expected: "an integer between \(Value.min) and \(Value.max)")
     }
@@ -198,16 +205,11 @@ final class UnknownKeyCollector {
 
 extension YAMLNode {
   /// Whether the value is null or empty.
-  fileprivate var isUnset: Bool { isNull || text?.isEmpty == true }
-
-  var isNull: Bool {
-    guard case .scalar(let scalar) = content else { return false }
-    return scalar.value == .null
-  }
+  fileprivate var isUnset: Bool { value == .null || text?.isEmpty == true }
 
   fileprivate var kindName: String {
     switch content {
-    case .scalar: isNull ? "no value" : "a different value"
+    case .scalar: value == .null ? "no value" : "a different value"
     case .mapping: "a mapping"
     case .sequence: "a list"
     }

@@ -174,7 +174,7 @@ extension Kubeconfig.Exec {
     return ExecPlugin(
       apiVersion: version, command: command, arguments: args ?? [],
       environment: Dictionary(
-        (env ?? []).map { ($0.name, $0.value) }, uniquingKeysWith: { _, last in last }),
+        (env ?? []).map { ($0.name, $0.value ?? "") }, uniquingKeysWith: { _, last in last }),
       installHint: installHint, providesClusterInfo: provideClusterInfo ?? false,
       interactiveMode: mode,
       clusterExtension: cluster.extensions?.first { $0.name == "\(group)/exec" }?.value,

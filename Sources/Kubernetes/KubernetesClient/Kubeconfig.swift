@@ -26,7 +26,7 @@ struct Kubeconfig: Decodable, Sendable {
 
     init(from decoder: any Decoder) throws {
       let container = try decoder.container(keyedBy: EntryKeys.self)
-      name = try container.decode(String.self, forKey: .name)
+      name = try container.decodeIfPresent(String.self, forKey: .name) ?? ""
       let key = EntryKeys.allCases.first { $0 != .name && container.contains($0) }
       value = try key.flatMap { try container.decodeIfPresent(Value.self, forKey: $0) }
     }
@@ -107,7 +107,7 @@ struct Kubeconfig: Decodable, Sendable {
 
     struct Variable: Decodable, Sendable {
       var name: String
-      var value: String
+      var value: String?
     }
   }
 
@@ -116,8 +116,7 @@ struct Kubeconfig: Decodable, Sendable {
   /// Parses a kubeconfig file. `path` is used in error messages and to resolve relative paths.
   init(parsing bytes: [UInt8], path: String) throws(ClientConfigurationError) {
     do {
-      let documents = try JSONValue.documents(yaml: String(decoding: bytes, as: UTF8.self))
-      self = try documents.first?.decode(Kubeconfig.self) ?? Kubeconfig()
+      self = try JSONValue.documents(in: bytes).first?.decode(Kubeconfig.self) ?? Kubeconfig()
     } catch {
       throw .malformed(path: path, reason: error.plainText)
     }

@@ -2,25 +2,15 @@ internal import CLibYAML
 internal import KubernetesAPI
 
 extension YAMLNode {
-  /// Parses the documents in a YAML stream. An empty document is returned as null.
+  /// Parses the documents in a YAML stream, and skips those that are empty.
   ///
-  /// - Parameter limit: The maximum number of documents to parse.
+  /// - Parameter bytes: The stream in UTF-8, or in UTF-16 with a byte order mark.
   /// - Throws: ``YAMLError`` if the syntax is invalid, a mapping has duplicate keys, aliases would exhaust memory,
   ///   or nesting would overflow the stack.
-  package static func documents(
-    in text: String, limit: Int = .max
-  ) throws(YAMLError) -> [YAMLNode] {
-    guard YAMLAliasGuard(text).isWithinLimit else { throw .excessiveAliasing }
-    var text = text
-    return try text.withUTF8 { bytes in
-      Result { () throws(YAMLError) in
-        let composer = try YAMLComposer(bytes)
-        var documents: [YAMLNode] = []
-        while documents.count < limit, let document = try composer.nextDocument() {
-          documents.append(document)
-        }
-        return documents
-      }
+  package static func documents(in bytes: [UInt8]) throws(YAMLError) -> [YAMLNode] {
+    guard !bytes.isEmpty else { return [] }
+    return try bytes.withUnsafeBufferPointer { bytes in
+      Result { () throws(YAMLError) in try YAMLComposer(bytes).documents() }
     }.get()
   }
 }
@@ -30,35 +20,33 @@ private final class YAMLComposer {
   /// A node, with its size and height after aliases are expanded.
   private struct ComposedNode {
     var node: YAMLNode
-    /// The number of values in the node, including the node itself.
+    /// The number of values in the node, including the node itself. A scalar counts once more for every 64 bytes.
     var valueCount: Int
     /// The number of nesting levels below the node.
     var height = 0
 
     mutating func add(_ part: Self) {
-      // The sum cannot overflow: each part has at most `maximumNodeCount` values, and there are no more parts than
-      // input bytes.
-      valueCount &+= part.valueCount
+      valueCount += part.valueCount
       height = max(height, part.height + 1)
     }
   }
 
+  /// The maximum number of values that aliases and merge keys copy, in all documents together.
+  private static let maximumCopiedValues = 500_000
+
+  private let input: UnsafeBufferPointer<UInt8>
   private let parser: UnsafeMutablePointer<yaml_parser_t>
   private var anchors: [String: ComposedNode] = [:]
-  /// The maximum number of values after alias expansion. The limit grows with the input size. Input without aliases
-  /// cannot exceed it, because each value takes at least one byte.
-  private let maximumNodeCount: Int
+  private var copiedValues = 0
 
-  /// - Parameter text: The UTF-8 input, which must outlive the composer.
-  init(_ text: UnsafeBufferPointer<UInt8>) throws(YAMLError) {
-    maximumNodeCount = text.count + 100_000
+  /// - Parameter input: The stream, which must outlive the composer.
+  init(_ input: UnsafeBufferPointer<UInt8>) throws(YAMLError) {
+    self.input = input
     parser = .allocate(capacity: 1)
     guard yaml_parser_initialize(parser) == 1 else {
       throw YAMLError(message: "out of memory")
     }
-    yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)
-    yaml_parser_set_input_string(parser, text.baseAddress, text.count)
-    _ = try nextEvent()  // Skip the stream start event.
+    yaml_parser_set_input_string(parser, input.baseAddress, input.count)
   }
 
   deinit {
@@ -66,140 +54,158 @@ private final class YAMLComposer {
     parser.deallocate()
   }
 
-  /// Returns the next document, or `nil` at the end of the stream.
-  func nextDocument() throws(YAMLError) -> YAMLNode? {
-    guard try nextEvent().kind != .streamEnd else { return nil }
-    let document = try compose(nextEvent(), depth: 0)
-    anchors = [:]
-    _ = try nextEvent()  // Skip the document end event.
-    return document.node
+  func documents() throws(YAMLError) -> [YAMLNode] {
+    var documents: [YAMLNode] = []
+    _ = try nextEvent()  // Skip the stream start event.
+    while try nextEvent().type != YAML_STREAM_END_EVENT {
+      let document = try compose(nextEvent(), depth: 0).node
+      if document.value != .null { documents.append(document) }
+      anchors = [:]
+      _ = try nextEvent()  // Skip the document end event.
+    }
+    return documents
   }
 
   private func compose(_ event: Event, depth: Int) throws(YAMLError) -> ComposedNode {
-    guard depth <= JSONValue.maximumDepth else {
-      throw YAMLError(message: "nested too deeply", line: event.line, kind: .nesting)
-    }
-    var composed: ComposedNode
-    switch event.kind {
-    case .scalar(let scalar):
+    try checkDepth(depth, line: event.line)
+    let composed: ComposedNode
+    switch event.type {
+    case YAML_SCALAR_EVENT:
       composed = ComposedNode(
-        node: YAMLNode(content: .scalar(scalar), line: event.line), valueCount: 1)
-    case .sequenceStart: composed = try composeSequence(event, depth: depth)
-    case .mappingStart: composed = try composeMapping(event, depth: depth)
-    case .alias:
+        node: YAMLNode(content: .scalar(event.scalar), line: event.line),
+        valueCount: 1 + event.scalar.text.utf8.count / 64)
+    case YAML_SEQUENCE_START_EVENT: composed = try composeSequence(event, depth: depth)
+    case YAML_MAPPING_START_EVENT: composed = try composeMapping(event, depth: depth)
+    case YAML_ALIAS_EVENT:
       guard let target = event.anchor.flatMap({ anchors[$0] }) else {
         throw YAMLError(message: "found undefined alias", line: event.line)
       }
-      guard depth + target.height <= JSONValue.maximumDepth else {
-        throw YAMLError(message: "nested too deeply", line: event.line, kind: .nesting)
-      }
+      try checkDepth(depth + target.height, line: event.line)
+      try countCopies(target.valueCount, line: event.line)
       return target
-    case .streamEnd, .end, .other:
-      throw YAMLError(message: "a value is missing", line: event.line)
+    default: throw YAMLError(message: "a value is missing", line: event.line)
     }
-    guard composed.valueCount <= maximumNodeCount else { throw .excessiveAliasing }
     if let anchor = event.anchor { anchors[anchor] = composed }
     return composed
+  }
+
+  private func checkDepth(_ depth: Int, line: Int) throws(YAMLError) {
+    guard depth > JSONValue.maximumDepth else { return }
+    throw YAMLError(message: "nested more than \(JSONValue.maximumDepth) levels deep", line: line)
+  }
+
+  private func countCopies(_ count: Int, line: Int) throws(YAMLError) {
+    copiedValues += count
+    guard copiedValues > Self.maximumCopiedValues else { return }
+    throw YAMLError(
+      message:
+        "aliases (*name) copy more than \(Self.maximumCopiedValues) values: use fewer aliases",
+      line: line)
   }
 
   private func composeSequence(_ start: Event, depth: Int) throws(YAMLError) -> ComposedNode {
     var elements: [YAMLNode] = []
     var total = ComposedNode(
       node: YAMLNode(content: .sequence([]), line: start.line), valueCount: 1)
-    var event = try nextEvent()
-    while event.kind != .end {
+    while case let event = try nextEvent(), event.type != YAML_SEQUENCE_END_EVENT {
       let element = try compose(event, depth: depth + 1)
       total.add(element)
       elements.append(element.node)
-      event = try nextEvent()
     }
     total.node.content = .sequence(elements)
     return total
   }
 
+  private typealias Member = (key: YAMLNode, value: YAMLNode)
+
   private func composeMapping(_ start: Event, depth: Int) throws(YAMLError) -> ComposedNode {
-    var members: [(key: YAMLNode, value: YAMLNode)] = []
+    var members: [Member] = []
     var lines: [String: Int] = [:]
     var total = ComposedNode(node: YAMLNode(content: .mapping([]), line: start.line), valueCount: 1)
-    var event = try nextEvent()
-    while event.kind != .end {
+    while case let event = try nextEvent(), event.type != YAML_MAPPING_END_EVENT {
       let key = try compose(event, depth: depth + 1)
-      if let name = key.node.text, let line = lines.updateValue(event.line, forKey: name) {
-        throw YAMLError(
-          message: "duplicate key \"\(name)\"", line: line, kind: .duplicateKey(name))
-      }
       let value = try compose(nextEvent(), depth: depth + 1)
       total.add(key)
       total.add(value)
-      members.append((key.node, value.node))
-      event = try nextEvent()
+      if case .scalar(let scalar) = key.node.content, scalar.isMergeKey {
+        members += try mergedMembers(of: value.node, line: event.line)
+      } else if let name = key.node.text, let line = lines.updateValue(event.line, forKey: name) {
+        throw YAMLError(message: "duplicate key \"\(name)\": remove one of them", line: line)
+      } else {
+        members.append((key.node, value.node))
+      }
+    }
+    if members.count > lines.count {
+      // The last value wins, as in kubectl. Unlike in the YAML specification, `<<` overrides the keys before it.
+      var names = Set<String>()
+      members = members.reversed().filter { $0.key.text.map { names.insert($0).inserted } ?? true }
+      members.reverse()
     }
     total.node.content = .mapping(members)
     return total
   }
 
+  /// Returns the members that a merge key adds (https://yaml.org/type/merge.html), from lowest to highest precedence.
+  private func mergedMembers(of value: YAMLNode, line: Int) throws(YAMLError) -> [Member] {
+    var sources = [value]
+    if case .sequence(let elements) = value.content { sources = elements }
+    var merged: [Member] = []
+    for source in sources.reversed() {
+      guard case .mapping(let members) = source.content else {
+        throw YAMLError(message: "<< must be a mapping or a list of mappings", line: line)
+      }
+      try countCopies(members.count, line: line)
+      merged += members
+    }
+    return merged
+  }
+
   private func nextEvent() throws(YAMLError) -> Event {
     var event = yaml_event_t()
-    guard yaml_parser_parse(parser, &event) == 1 else { throw YAMLError(parser.pointee) }
+    guard yaml_parser_parse(parser, &event) == 1 else { throw parserError }
     defer { yaml_event_delete(&event) }
     return Event(event)
+  }
+
+  private var parserError: YAMLError {
+    let problem = parser.pointee.problem.map { String(cString: $0) } ?? "out of memory"
+    guard parser.pointee.error == YAML_READER_ERROR else {
+      let fix = problem.hasSuffix("<document start>") ? ": separate objects with a --- line" : ""
+      return YAMLError(message: problem + fix, line: Int(parser.pointee.problem_mark.line) + 1)
+    }
+    let lineBreaks = input.prefix(parser.pointee.problem_offset).count { $0 == UInt8(ascii: "\n") }
+    return YAMLError(
+      message: "\(problem): save the file as plain text in UTF-8", line: lineBreaks + 1)
   }
 }
 
 /// The parts of a libyaml event that we read.
 private struct Event {
-  enum Kind: Equatable {
-    case scalar(YAMLScalar)
-    case alias
-    case sequenceStart
-    case mappingStart
-    /// The end of a sequence or mapping.
-    case end
-    case streamEnd
-    case other
-  }
-
-  var kind: Kind
+  var type: yaml_event_type_t
+  var line: Int
   /// The anchor that the node defines or that the alias refers to.
   var anchor: String?
-  var line: Int
+  /// The value of a scalar event.
+  var scalar = YAMLScalar(text: "", isPlain: true)
 
   init(_ event: yaml_event_t) {
+    type = event.type
     line = Int(event.start_mark.line) + 1
-    switch event.type {
+    switch type {
     case YAML_SCALAR_EVENT:
-      let scalar = event.data.scalar
-      let bytes = UnsafeBufferPointer(start: scalar.value, count: scalar.length)
-      kind = .scalar(
-        YAMLScalar(
-          text: String(decoding: bytes, as: UTF8.self),
-          isPlain: scalar.style == YAML_PLAIN_SCALAR_STYLE,
-          tag: scalar.tag.map { String(cString: $0) }))
-      anchor = scalar.anchor.map { String(cString: $0) }
-    case YAML_ALIAS_EVENT:
-      kind = .alias
-      anchor = event.data.alias.anchor.map { String(cString: $0) }
+      let data = event.data.scalar
+      let bytes = UnsafeBufferPointer(start: data.value, count: data.length)
+      scalar = YAMLScalar(
+        text: String(decoding: bytes, as: UTF8.self),
+        isPlain: data.style == YAML_PLAIN_SCALAR_STYLE,
+        tag: data.tag.map { String(cString: $0) })
+      anchor = data.anchor.map { String(cString: $0) }
+    case YAML_ALIAS_EVENT: anchor = event.data.alias.anchor.map { String(cString: $0) }
     case YAML_SEQUENCE_START_EVENT:
-      kind = .sequenceStart
       anchor = event.data.sequence_start.anchor.map { String(cString: $0) }
     case YAML_MAPPING_START_EVENT:
-      kind = .mappingStart
       anchor = event.data.mapping_start.anchor.map { String(cString: $0) }
-    case YAML_SEQUENCE_END_EVENT, YAML_MAPPING_END_EVENT: kind = .end
-    case YAML_STREAM_END_EVENT: kind = .streamEnd
-    default: kind = .other
-    }
-  }
-}
-
-extension YAMLError {
-  fileprivate init(_ parser: yaml_parser_t) {
-    let problem = parser.problem.map { String(cString: $0) } ?? "out of memory"
-    let line = Int(parser.problem_mark.line) + 1
-    switch parser.error {
-    case YAML_SCANNER_ERROR: self.init(message: problem, line: line, kind: .scanner)
-    case YAML_PARSER_ERROR: self.init(message: problem, line: line, kind: .parser)
-    default: self.init(message: problem)
+    default: break
     }
   }
 }

@@ -19,17 +19,17 @@ package struct YAMLScalar: Sendable, Hashable {
   /// booleans that Kubernetes manifests use. YAML 1.1 base-60 numbers are treated as strings. Otherwise, a BGP
   /// community such as `1234:1` would be parsed as a number.
   package var value: Value {
-    guard isPlain else { return .string }
-    let plain = PlainScalar(text)
     switch tag {
-    case nil, "tag:yaml.org,2002:int", "tag:yaml.org,2002:bool", "tag:yaml.org,2002:null":
-      return plain.value
-    case "tag:yaml.org,2002:float":
-      guard case .integer(let number) = plain.value else { return plain.value }
-      return .double(Double(number))
-    default: return .string
+    case nil: isPlain ? PlainScalar(text).value : .string
+    case "tag:yaml.org,2002:int", "tag:yaml.org,2002:float", "tag:yaml.org,2002:bool",
+      "tag:yaml.org,2002:null":
+      PlainScalar(text).value
+    default: .string
     }
   }
+
+  /// Whether the scalar is the merge key, which inserts the members of other mappings.
+  var isMergeKey: Bool { text == "<<" && (isPlain || tag == "tag:yaml.org,2002:merge") }
 
   /// Returns whether every parser, including YAML 1.1 parsers, reads the unquoted text as a string.
   static func isString(_ text: String) -> Bool { PlainScalar(text).isString }
@@ -45,8 +45,10 @@ private struct PlainScalar {
   init(_ text: String) {
     switch text {
     case "", "~", "null", "Null", "NULL": value = .null
-    case "true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON": value = .bool(true)
-    case "false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF": value = .bool(false)
+    case "true", "True", "TRUE", "y", "Y", "yes", "Yes", "YES", "on", "On", "ON":
+      value = .bool(true)
+    case "false", "False", "FALSE", "n", "N", "no", "No", "NO", "off", "Off", "OFF":
+      value = .bool(false)
     case "=", "<<": break
     case ".nan", ".NaN", ".NAN": value = .double(.nan)
     default:
@@ -64,7 +66,8 @@ private struct PlainScalar {
     }
   }
 
-  /// Parses a number. Returns `.string` for an integer that overflows, and `nil` if the text is not a number.
+  /// Parses a number. An integer that overflows becomes a double if it is decimal, and else a string. Returns
+  /// `nil` if the text is not a number.
   private static func parseNumber(_ bytes: [UInt8]) -> YAMLScalar.Value? {
     let isNegative = bytes.first == UInt8(ascii: "-")
     let unsigned = bytes.dropFirst(isNegative || bytes.first == UInt8(ascii: "+") ? 1 : 0)
@@ -76,35 +79,21 @@ private struct PlainScalar {
       return nil
     }
     let digits = String(decoding: unsigned.filter { $0 != UInt8(ascii: "_") }, as: UTF8.self)
-    for (prefix, radix) in [("0x", 16), ("0b", 2), ("0o", 8), ("0", 8), ("", 10)]
+    for (prefix, radix) in [("0x", 16), ("0X", 16), ("0b", 2), ("0o", 8), ("0", 8), ("", 10)]
     where text.hasPrefix(prefix) && (radix != 10 || first > UInt8(ascii: "0")) {
       let rest = digits.utf8.dropFirst(prefix.utf8.count)
       if rest.isEmpty, prefix == "0", text == "0" { return .integer(0) }
-      guard !rest.isEmpty, rest.allSatisfy({ $0.isDigit(radix: radix) }) else { continue }
-      return Int64((isNegative ? "-" : "") + String(Substring(rest)), radix: radix)
-        .map { .integer($0) } ?? .string
+      guard !rest.isEmpty, rest.allSatisfy({ $0.hexValue < radix }) else { continue }
+      if let number = Int64((isNegative ? "-" : "") + String(Substring(rest)), radix: radix) {
+        return .integer(number)
+      }
+      guard radix == 10 else { return .string }
     }
-    return isDecimal(unsigned, isSigned: unsigned.count < bytes.count)
-      ? Double((isNegative ? "-" : "") + digits).map { .double($0) } : nil
-  }
-
-  /// Returns whether the text is a decimal number with an optional fraction and exponent: `1.5`, `1e3`, `.5`, `08`.
-  private static func isDecimal(_ bytes: ArraySlice<UInt8>, isSigned: Bool) -> Bool {
-    var rest = bytes
-    if rest.first == UInt8(ascii: ".") {
-      guard !isSigned, rest.dropFirst().first?.isDigitOrUnderscore ?? false else { return false }
-    } else {
-      guard rest.first?.isDigit ?? false else { return false }
-    }
-    rest = rest.drop { $0.isDigitOrUnderscore }
-    if rest.first == UInt8(ascii: ".") { rest = rest.dropFirst().drop { $0.isDigitOrUnderscore } }
-    if let sign = rest.first, sign | 0x20 == UInt8(ascii: "e") {
-      rest = rest.dropFirst()
-      if let sign = rest.first, "+-".utf8.contains(sign) { rest = rest.dropFirst() }
-      guard rest.first?.isDigit ?? false else { return false }
-      rest = rest.drop { $0.isDigit }
-    }
-    return rest.isEmpty
+    // A decimal number with an optional fraction and exponent: `1.5`, `1e3`, `.5`, `08`
+    guard digits.utf8.allSatisfy({ $0.isDigit || "+-.eE".utf8.contains($0) }),
+      let number = Double(digits)
+    else { return nil }
+    return number.isFinite ? .double(isNegative ? -number : number) : .string
   }
 
   /// Returns whether the text is a base-60 number, such as `1:30` or `12:30:45.5`.
@@ -142,10 +131,6 @@ extension UInt8 {
 
   fileprivate var isDigitOrUnderscore: Bool { isDigit || self == UInt8(ascii: "_") }
 
-  fileprivate func isDigit(radix: Int) -> Bool {
-    switch radix {
-    case 16: isDigit || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains(self | 0x20)
-    default: isDigit && Int(self - UInt8(ascii: "0")) < radix
-    }
-  }
+  /// The value of a hexadecimal digit, or 16 for any other byte.
+  fileprivate var hexValue: Int { Character(Unicode.Scalar(self)).hexDigitValue ?? 16 }
 }

@@ -3,6 +3,7 @@ import GoldenFiles
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
+import KubernetesYAML
 import LegacyConfiguration
 import MetalLBAPI
 import NetworkAddresses
@@ -11,6 +12,14 @@ import Testing
 
 @testable import ChangePlanning
 @testable import ClusterAccess
+
+extension ConversionInput {
+  fileprivate init(manifests text: String) throws {
+    try self.init(objects: JSONValue.objects(manifest: text))
+  }
+
+  fileprivate init(data: String) { self.init(data: Array(data.utf8)) }
+}
 
 struct ConversionInputTests {
   static let legacyConfiguration = """
@@ -78,10 +87,17 @@ struct ConversionInputTests {
     }
   }
 
-  @Test func `Unknown keys are reported and do not stop the conversion`() throws {
-    let result = try ConversionInput(data: "frobnicate: 1\n" + Self.legacyConfiguration)
-      .convert(LegacyConversion.Options())
-    #expect(result.messages.first?.contains("frobnicate") == true)
+  @Test func `An unknown key is an error in a file, and only reported in a cluster`() throws {
+    let data = "frobnicate: 1\n" + Self.legacyConfiguration
+    let error = #expect(throws: ConversionError.self) {
+      try ConversionInput(manifests: Self.manifest(data)).convert(LegacyConversion.Options())
+    }
+    #expect(error?.description.contains("frobnicate") == true)
+    let stored = ConfigMap(metadata: ObjectMeta(name: "config"), data: ["config": data])
+    let input = try ConversionInput(
+      namespace: "lb", configMaps: [stored], addressPools: [], bgpPeers: [], services: [])
+    #expect(
+      try input.convert(LegacyConversion.Options()).messages.first?.contains("frobnicate") == true)
   }
 
   @Test(arguments: [
@@ -97,9 +113,11 @@ struct ConversionInputTests {
   }
 
   @Test func `An object that cannot be decoded is reported with its field`() {
-    let error = #expect(throws: ConversionError.self) {
+    let error = #expect(throws: InvalidObjectError.self) {
       try ConversionInput(
-        manifests: "{kind: AddressPool, metadata: {name: a}, spec: {protocol: bgp}}")
+        manifests:
+          "{apiVersion: metallb.io/v1beta1, kind: AddressPool, metadata: {name: a}, spec: {protocol: bgp}}"
+      )
     }
     #expect(error?.description.hasPrefix("AddressPool a: spec.addresses: ") == true)
   }

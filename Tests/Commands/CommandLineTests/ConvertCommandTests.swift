@@ -19,14 +19,13 @@ struct ConvertCommandTests {
       )
       try """
       address-pools:
-      - {name: My_Pool, protocol: layer2, addresses: [10.0.0.0/24], colour: red}
+      - {name: My_Pool, protocol: layer2, addresses: [10.0.0.0/24]}
       """.write(to: input, atomically: true, encoding: .utf8)
       let arguments = ["convert", "-f", input.path, "--only-data", "--metallb-namespace", "lb"]
       let printed = try await MetalLBBinary.run(arguments)
       #expect(printed.isSuccess, "\(printed.errorOutput)")
       #expect(printed.output.contains("kind: IPAddressPool"))
       #expect(printed.output.contains("namespace: lb"))
-      #expect(printed.errorOutput.contains("colour"))
       #expect(printed.errorOutput.contains("My_Pool") && printed.errorOutput.contains("my-pool"))
       let written = try await MetalLBBinary.run(arguments + ["--output-file", output.path])
       #expect(written.isSuccess)

@@ -27,7 +27,7 @@ struct PlanReportTests {
 
   /// `kustomize build` prints a whole installation, with the empty status that controller-gen writes.
   @Test func `A manifest may contain unrelated objects`() throws {
-    let changes = try ConfigurationChange.changes(
+    let objects = try JSONValue.objects(
       manifest: """
         apiVersion: apps/v1
         kind: Deployment
@@ -51,6 +51,7 @@ struct PlanReportTests {
         - {apiVersion: v1, kind: Service, metadata: {name: web}, status: {loadBalancer: {}}}
         - {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: x}}
         """)
+    let changes = try ConfigurationChange.changes(objects: objects)
     var sources = ConfigurationSources()
     for change in changes { try sources.apply(change, namespace: "m") }
     #expect(changes.count == 2)
@@ -72,7 +73,8 @@ struct PlanReportTests {
   func `An error in a manifest names the field`(manifest: String, message: String) throws {
     var sources = ConfigurationSources()
     let error = #expect(throws: ConfigurationChangeError.self) {
-      for change in try ConfigurationChange.changes(manifest: manifest) {
+      for change in try ConfigurationChange.changes(objects: JSONValue.objects(manifest: manifest))
+      {
         try sources.apply(change, namespace: "m")
       }
     }

@@ -280,6 +280,26 @@ struct LegacyDocumentParsingTests {
     #expect(LegacyDocument.read(text).problems.map(\.reason) == [.invalidYAML])
   }
 
+  @Test(arguments: [
+    "peers: [{my-asn: 64512, peer-asn: 1, peer-address: 10.0.0.1}]\n---\n",
+    "\u{feff}peers:\r\n- {my-asn: 64512, peer-asn: 1, peer-address: 10.0.0.1}\r\nbfd-profiles:",
+    "peers: [{<<: {my-asn: 64512, peer-asn: 2}, peer-asn: 1, peer-address: 10.0.0.1}]",
+    "peers: [{my-asn: 64_512, peer-asn: 0x1, peer-address: 10.0.0.1}]",
+    "peers: [{my-asn: 064512, peer-asn: 1.0, peer-address: 10.0.0.1}]",
+  ])
+  func `The spelling of a document does not change its entries`(text: String) {
+    let plain = "peers: [{my-asn: 64512, peer-asn: 1, peer-address: 10.0.0.1}]"
+    #expect(LegacyDocument.read(text) == LegacyDocument.read(plain))
+    #expect(LegacyDocument.read(text).document.peers.map(\.myASN) == [64512])
+  }
+
+  @Test func `A second document is reported, and the first stays in effect`() {
+    let reading = LegacyDocument.read(
+      "address-pools: [{name: a, protocol: layer2, addresses: [10.0.0.0/24]}]\n---\npeers: []")
+    #expect(reading.document.pools.map(\.name) == ["a"])
+    #expect(reading.problems.map(\.line) == [3])
+  }
+
   @Test func `An invalid entry does not affect other entries`() {
     let reading = LegacyDocument.read(
       """

@@ -22,6 +22,23 @@ import Testing
     #expect(error?.message.contains("aliases") == true)
   }
 
+  @Test func `The limit on aliases counts all documents, and the length of strings`() throws {
+    let document = Self.billionLaughs(levels: 5, width: 10)
+    let longString = "- &a \(String(repeating: "x", count: 64_000))\n"
+    #expect(try YAMLNode.documents(in: Array(document.utf8)).count == 1)
+    for text in [
+      String(repeating: "---\n" + document, count: 5),
+      longString + String(repeating: "- *a\n", count: 500),
+    ] {
+      #expect(throws: YAMLError.self) { try YAMLNode.documents(in: Array(text.utf8)) }
+    }
+  }
+
+  @Test func `Many anchors with a few uses each are accepted`() throws {
+    let text = (1...1000).map { "- [&a\($0) {rack: r\($0)}, *a\($0), *a\($0), *a\($0)]\n" }.joined()
+    #expect(try JSONValue(yaml: text)[999]?[3] == ["rack": "r1000"])
+  }
+
   @Test func `Moderate use of aliases is accepted`() throws {
     let text = Self.billionLaughs(levels: 2, width: 2)
     #expect(try JSONValue(yaml: text)["a2"] == [["x", "x"], ["x", "x"]])

@@ -24,7 +24,7 @@ import Testing
       try JSONValue(yaml: text) == [
         "apiVersion": "v1",
         "data": [
-          "number": 12, "text": "12", "octal": 16, "float": 1.5, "yes": true, "quoted": "true",
+          "number": 12, "text": "12", "octal": 16, "float": 1.5, "true": true, "quoted": "true",
           "nothing": nil, "empty": nil, "list": ["a", 1], "literal": "two\nlines",
         ],
       ])
@@ -53,7 +53,43 @@ import Testing
     ("a: b: c\n", "line 1"),
     ("\ta: 1\n", "line 1"),
     ("? [a]\n: 1\n", "a key must be a string"),
+    ("a:\n  <<: text\n", "line 2: << must be a mapping"),
+    ("a: {<<: [{b: 1}, 2]}", "<< must be a mapping"),
+    ("a: {<<: {b: 1}, c: 1, c: 2}", "key \"c\""),
+    ("~: 1", "a key must be a string"),
+    ("a: .inf", "quote the value"),
+    ("a: !!binary aGk=", "!!binary"),
+    ("a: 1\nb: \u{1a}", "line 2: control characters"),
   ]
+
+  /// The expected values are the output of kubectl 1.34.
+  static let kubectlResults: [(String, JSONValue)] = [
+    ("{<<: {a: 2, b: 3}, a: 1}", ["a": 1, "b": 3]),
+    ("{a: 1, <<: {a: 2, b: 3}}", ["a": 2, "b": 3]),
+    ("{<<: [{a: 2}, {a: 3, b: 3}]}", ["a": 2, "b": 3]),
+    ("{<<: {a: 2}, <<: {a: 3, b: 3}}", ["a": 3, "b": 3]),
+    ("{'<<': {a: 2}}", ["<<": ["a": 2]]),
+    ("{!!merge <<: {a: 2}}", ["a": 2]),
+    ("[y, N, -.5, 0X1F, !!int '5', !!str 5]", [true, false, -0.5, 31, 5, "5"]),
+    ("[1_000, 0o17, 017, 08, 1e3, +.5, 1., 0b11]", [1000, 15, 15, 8, 1000, 0.5, 1, 3]),
+    ("[1.2.3, 1e, 1-2, ., 0x, 0x1p3, 0xg]", ["1.2.3", "1e", "1-2", ".", "0x", "0x1p3", "0xg"]),
+    ("18446744073709551615", 1.8446744073709552e19),
+    ("{yes: 1, 010: 2, 1.10: 3}", ["true": 1, "8": 2, "1.1": 3]),
+  ]
+
+  @Test(arguments: kubectlResults)
+  func `Merge keys, scalars and keys are resolved as in kubectl`(text: String, value: JSONValue)
+    throws
+  {
+    #expect(try JSONValue(yaml: text) == value)
+  }
+
+  @Test func `A list without items is empty, and items that are not a list are rejected`() throws {
+    #expect(try JSONValue.objects(manifest: "kind: List\nitems:") == [])
+    #expect(throws: YAMLError.self) {
+      try JSONValue.objects(manifest: "kind: List\nitems:\n  kind: A")
+    }
+  }
 
   @Test(arguments: errorCases)
   func `An error identifies its line or cause`(text: String, part: String) {
@@ -63,12 +99,12 @@ import Testing
 
   static let roundTripValues: [JSONValue] = [
     nil, true, 1, -5, 1.25, "", "text", "true", "no", "null", "~", "12", "0x1f", "1e3", "1.5",
-    " padded ",
+    " padded ", "y", "N", "-.5", "0X1F", "1e999", "99999999999999999999",
     "a: b", "# no comment", "- item", "multi\nline\n", "tab\there", "é😀", "2026-11-20",
     "2026-11-20T23:01:42Z",
     "=", "<<", "*a", "&a", "!x", "%p", "@q", "`r", "{}", "[]", ",",
     [], [:], [[], [:], [1, [2]]], ["a": ["b": ["c": [["d": 1], "e"]]]],
-    ["true": 1, "12": 2, "": 3],
+    ["true": 1, "12": 2, "": 3, "on": 4, "010": 5, "<<": 6],
   ]
 
   @Test(arguments: roundTripValues)

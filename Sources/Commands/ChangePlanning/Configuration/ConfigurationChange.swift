@@ -17,10 +17,10 @@ extension ConfigurationChange {
   /// Returns the changes that a manifest makes to the configuration. Objects of other kinds are skipped, because tools
   /// such as Kustomize print entire installations.
   ///
-  /// - Throws: `YAMLError`, or ``ConfigurationChangeError/invalidSchema(kind:name:reason:)`` if an object does
+  /// - Throws: ``ConfigurationChangeError/invalidSchema(kind:name:reason:)`` if an object does
   ///   not match the schema of its kind.
-  package static func changes(manifest text: String) throws -> [ConfigurationChange] {
-    let objects = try JSONValue.objects(manifest: text).filter(\.mayBeMetalLBConfiguration)
+  package static func changes(objects: [JSONValue]) throws -> [ConfigurationChange] {
+    let objects = objects.filter(\.mayBeMetalLBConfiguration)
     for object in objects {
       // A schema mismatch can be detected without a cluster. Other errors are ignored here, because they depend on the
       // cluster's state.

@@ -7,13 +7,12 @@ extension ConversionInput {
   /// Converts a valid legacy configuration into equivalent custom resources.
   /// - Throws: A ``ConversionError`` that lists every error. Errors refer to entries and fields in the legacy input.
   package func convert(_ options: LegacyConversion.Options) throws -> ConversionResult {
-    let parsed =
-      configMap?.legacyText.map { LegacyDocument.read($0, skipsUnknownKeys: true) }
-      ?? LegacyParseResult(document: LegacyDocument())
+    let parsed = LegacyDocument.read(
+      bytes: data ?? Array((configMap?.legacyText ?? "").utf8), skipsUnknownKeys: skipsUnknownKeys)
     guard parsed.problems.isEmpty else {
       throw ConversionError.invalid(parsed.problems.map(\.description))
     }
-    // Input that is not a MetalLB configuration parses as an empty document, because unknown keys are skipped.
+    // Input that is not a MetalLB configuration parses as an empty document if unknown keys are skipped.
     guard parsed.document != LegacyDocument() || !self.addressPools.isEmpty else {
       throw parsed.skippedKeys.isEmpty
         ? ConversionError.nothingToConvert
@@ -98,7 +97,7 @@ package struct ConversionResult: Sendable {
 /// The reason why a conversion failed.
 package enum ConversionError: Error, Hashable, CustomStringConvertible {
   case nothingToConvert
-  /// The text is not a manifest.
+  /// A document has no kind.
   case noObject
   /// Several ConfigMaps match. The payload lists their names.
   case multipleConfigMaps([String])
@@ -109,7 +108,7 @@ package enum ConversionError: Error, Hashable, CustomStringConvertible {
     switch self {
     case .nothingToConvert: "found no MetalLB ConfigMap or AddressPool to convert"
     case .noObject:
-      "the input contains no Kubernetes objects; if it is the value of the ConfigMap's \"\(LegacyDocument.dataKey)\" key, use --only-data"
+      "a document has no kind; if the input is the value of the ConfigMap's \"\(LegacyDocument.dataKey)\" key, use --only-data"
     case .multipleConfigMaps(let names):
       "found more than one MetalLB ConfigMap (\(names.joined(separator: ", "))); use -f with a file that contains only one"
     case .missingKey(let name):

@@ -1,6 +1,4 @@
-import CodingErrorText
 package import KubernetesAPI
-import KubernetesYAML
 import LegacyConfiguration
 package import MetalLBAPI
 
@@ -9,26 +7,30 @@ package import MetalLBAPI
 package struct ConversionInput: Sendable {
   /// The namespace of the legacy configuration, or nil if the input does not specify one.
   package private(set) var namespace: String?
-  /// The ConfigMap that contains the legacy configuration. Its metadata is empty if only its data was provided.
+  /// The ConfigMap that contains the legacy configuration. It is empty if only its data was provided.
   private(set) var configMap: ConfigMap?
+  /// The value of the ConfigMap's data key, if only that was provided.
+  private(set) var data: [UInt8]?
+  /// Whether an unknown key in the legacy configuration is only reported, instead of being an error.
+  package var skipsUnknownKeys = false
   package private(set) var addressPools: [AddressPool] = []
   package private(set) var bgpPeers: [BGPPeer] = []
   package private(set) var services: [Service] = []
   private(set) var informationalMessages: [String] = []
 
-  /// Parses manifests, which may be a dump of an entire namespace. Reads the ConfigMap with the configuration,
-  /// AddressPools, and Services that may request pools by name.
-  package init(manifests text: String) throws {
+  /// Creates the input from the objects of manifests, which may be a dump of an entire namespace. Reads the ConfigMap
+  /// with the configuration, AddressPools, and Services that may request pools by name.
+  package init(objects: [JSONValue]) throws {
+    guard objects.allSatisfy({ $0["kind"] != nil }) else { throw ConversionError.noObject }
+    let configMapDecoder = try StrictDecoder<ConfigMap>()
+    let poolDecoder = try StrictDecoder<AddressPool>()
+    let serviceDecoder = try StrictDecoder<Service>()
     var configMaps: [ConfigMap] = []
-    let objects = try JSONValue.objects(manifest: text)
-    guard objects.isEmpty || objects.contains(where: { $0["kind"] != nil }) else {
-      throw ConversionError.noObject
-    }
     for object in objects {
       switch object["kind"]?.stringValue {
-      case "ConfigMap": configMaps.append(try Self.decode(object))
-      case "AddressPool": addressPools.append(try Self.decode(object))
-      case "Service": services.append(try Self.decode(object))
+      case "ConfigMap": configMaps.append(try configMapDecoder.decode(object))
+      case "AddressPool": addressPools.append(try poolDecoder.decode(object))
+      case "Service": services.append(try serviceDecoder.decode(object))
       case let kind:
         let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
         informationalMessages.append(
@@ -41,8 +43,9 @@ package struct ConversionInput: Sendable {
   }
 
   /// Creates the input from the value of the ConfigMap's data key.
-  package init(data: String) {
-    configMap = ConfigMap(metadata: ObjectMeta(), data: [LegacyDocument.dataKey: data])
+  package init(data: [UInt8]) {
+    configMap = ConfigMap(metadata: ObjectMeta(), data: [:])
+    self.data = data
   }
 
   /// Creates the input from the objects of a cluster.
@@ -53,6 +56,7 @@ package struct ConversionInput: Sendable {
     self.addressPools = addressPools
     self.bgpPeers = bgpPeers
     self.services = services
+    skipsUnknownKeys = true
     let named = configMaps.first { $0.metadata.name == LegacyDocument.configMapName }
     // If the operator rendered the ConfigMap, the AddressPools already contain its entire configuration.
     configMap = try Self.selectConfigMap(
@@ -85,18 +89,6 @@ package struct ConversionInput: Sendable {
       throw .missingKey(configMap: single.metadata.name)
     }
     return nil
-  }
-
-  /// - Throws: An error that names the object and describes the problem.
-  private static func decode<R: KubernetesResource>(
-    _ object: JSONValue
-  ) throws(ConversionError) -> R {
-    do {
-      return try object.decode(R.self)
-    } catch {
-      let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
-      throw .invalid(["\(R.resource.kind) \(name): \(error.codingText)"])
-    }
   }
 
   private func requireConvertibleContent() throws(ConversionError) {
