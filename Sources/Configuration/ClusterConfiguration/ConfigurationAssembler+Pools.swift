@@ -26,7 +26,13 @@ extension ConfigurationAssembler {
 
     var accepted = AcceptedPools(
       namespaces: NamespaceSelection(sources.namespaces), communities: communities)
-    assessment.problems += pools.accept(candidates, affectsPools: true) { accepted.admit($0, $1) }
+    let problems = pools.accept(candidates, affectsPools: true) { accepted.admit($0, $1) }
+    assessment.problems += problems
+    let invalid = Set(
+      problems.filter { !$0.object.isConfigMap }.compactMap(\.object.reference.name))
+    assessment.invalidPoolNames = invalid.union(
+      sources.ipAddressPools.filter { invalid.contains($0.metadata.name) }
+        .flatMap { $0.spec.extensions?.replaces ?? [] })
     let stored =
       sources.ipAddressPools.map(\.metadata.name) + sources.addressPools.map(\.metadata.name)
     accepted.inheritFormerNames(storedNames: Set(stored))

@@ -86,8 +86,10 @@ package struct ConfigurationAssessment: Sendable, Hashable {
   package var isAwaitingAddressPools = false
   /// The cluster's own addresses, which are assigned only on explicit request.
   package var occupiedAddresses = OccupiedAddresses()
-  /// The recorded Service addresses from pools that set `retainFor`.
+  /// The recorded addresses of Services.
   package var retainedAddresses: [RetainedAddresses] = []
+  /// The names of the invalid pool resources, and of the pools that they replace.
+  package internal(set) var invalidPoolNames: Set<String> = []
 
   package init(
     configuration: ValidatedConfiguration = ValidatedConfiguration(),
@@ -104,5 +106,14 @@ package struct ConfigurationAssessment: Sendable, Hashable {
   /// removed the missing addresses on purpose.
   package var mayBeMissingAddresses: Bool {
     isAwaitingAddressPools || problems.contains { $0.affectsPools }
+  }
+
+  /// Returns whether an error may have removed addresses of the named pool from the configuration.
+  package func mayBeMissingAddresses(ofPool name: String) -> Bool {
+    if hasUnreadablePools || invalidPoolNames.contains(name) { return true }
+    // An invalid or missing ConfigMap can hide pools with any name.
+    let hidesPools =
+      isAwaitingAddressPools || problems.contains { $0.affectsPools && $0.object.isConfigMap }
+    return hidesPools && configuration.pool(named: name) == nil
   }
 }

@@ -2,30 +2,41 @@ package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// An entry in the retention ConfigMap, where the controller records addresses from pools that set `retainFor`.
+/// An entry in the retention ConfigMap, where the controller records the addresses that Services have released.
 ///
-/// The key is `NAMESPACE.NAME`. The value is a comma-separated list of addresses. Once the Service is deleted, a
-/// space and an RFC 3339 timestamp are appended. Existing Services are recorded too, so a Service's addresses are
-/// retained even if it is deleted while the controller is down.
+/// The key is `NAMESPACE.NAME`. The value lists the Service's entries, separated by `;`. An entry has the form
+/// `ADDRESS[,ADDRESS…][ TIME][ preferred]`, such as `192.0.2.1,2001:db8::1 2026-01-31T23:59:59Z preferred`.
+///
+/// `TIME` is the time of the release. An entry without it describes a Service that existed when the entry was written.
+/// If that Service does not exist when the entry is read, its addresses count as just released.
 package struct RetainedAddresses: Sendable, Hashable {
   /// The name of the ConfigMap, in MetalLB's namespace.
   package static let configMapName = IPAddressPool.retentionConfigMapName
+  private static let preferenceMarker: Substring = "preferred"
 
   package var service: NamespacedName
   package var addresses: [IPAddress]
-  /// When the controller detected the Service's deletion, or `nil` if the Service still existed when the entry was
-  /// written.
+  /// When the addresses were released, or `nil` if the Service still had them when the entry was written.
   package var retainedSince: Timestamp?
+  /// Whether other Services can get the addresses even if the pool sets `retainFor`.
+  package var isPreference: Bool
 
-  package init(service: NamespacedName, addresses: [IPAddress], retainedSince: Timestamp?) {
+  package init(
+    service: NamespacedName, addresses: [IPAddress], retainedSince: Timestamp?,
+    isPreference: Bool = false
+  ) {
     self.service = service
     self.addresses = addresses
     self.retainedSince = retainedSince
+    self.isPreference = isPreference
   }
 
   /// Parses an entry. Returns `nil` if it is malformed.
-  package init?(key: String, value: String) {
-    let (names, values) = (key.split(separator: "."), value.split(separator: " "))
+  private init?(key: String, value: Substring) {
+    let names = key.split(separator: ".")
+    var values = value.split(separator: " ")
+    isPreference = values.last == Self.preferenceMarker
+    if isPreference { values.removeLast() }
     guard names.count == 2, 1...2 ~= values.count,
       let addresses = [IPAddress](commaSeparated: values[0])
     else { return nil }
@@ -35,10 +46,21 @@ package struct RetainedAddresses: Sendable, Hashable {
     guard values.count == 1 || retainedSince != nil else { return nil }
   }
 
-  /// Returns the well-formed entries of the ConfigMap, sorted by Service.
+  /// Returns the well-formed entries of the ConfigMap, sorted by key.
   package static func entries(of configMap: ConfigMap?) -> [RetainedAddresses] {
-    (configMap?.data ?? [:]).compactMap { Self(key: $0.key, value: $0.value) }
-      .sorted { $0.service < $1.service }
+    entries(in: configMap?.data ?? [:])
+  }
+
+  /// Returns the well-formed entries in the data of the ConfigMap, sorted by key.
+  package static func entries(in data: [String: String]) -> [RetainedAddresses] {
+    data.sorted { $0.key < $1.key }.flatMap { key, value in
+      value.split(separator: ";").compactMap { Self(key: key, value: $0) }
+    }
+  }
+
+  /// Returns the data of a ConfigMap that stores these entries.
+  package static func data(for entries: [RetainedAddresses]) -> [String: String] {
+    Dictionary(entries.map { ($0.key, $0.value) }) { "\($0);\($1)" }
   }
 
   package static func key(of service: NamespacedName) -> String {
@@ -48,7 +70,11 @@ package struct RetainedAddresses: Sendable, Hashable {
   package var key: String { Self.key(of: service) }
 
   package var value: String {
-    addresses.commaSeparated + (retainedSince.map { " \($0.rfc3339)" } ?? "")
+    var text = addresses.commaSeparated
+    if let time = retainedSince {
+      text += " " + (time == Timestamp(seconds: time.seconds) ? time.rfc3339 : time.rfc3339Micro)
+    }
+    return isPreference ? "\(text) \(Self.preferenceMarker)" : text
   }
 }
 

@@ -60,7 +60,9 @@ package final class ConfigurationTracker: Sendable {
       return Update(
         assessment: new, sources: sources,
         hasChanged: old?.configuration != new.configuration
-          || old?.mayBeMissingAddresses != new.mayBeMissingAddresses,
+          || old?.mayBeMissingAddresses != new.mayBeMissingAddresses
+          || old?.invalidPoolNames != new.invalidPoolNames
+          || old?.hasUnreadablePools != new.hasUnreadablePools,
         newProblems: problems, hasPendingReports: state.transientProblems.hasPendingReports)
     }
   }

@@ -11,14 +11,22 @@ extension ConfigurationState {
       self.manager = manager
     }
 
-    /// Returns a message that names the Services, the other clients and the fix.
-    package static func message(for conflicts: [ContestedService]) -> String {
+    /// Returns a message that names the other clients and the fix.
+    ///
+    /// - Parameter namesServices: Whether the readers of the message may learn the names of the Services.
+    package static func message(for conflicts: [ContestedService], namesServices: Bool = true)
+      -> String
+    {
       let managers = Set(conflicts.compactMap(\.manager)).sorted().map { "\"\($0)\"" }
       let writer = managers.isEmpty ? "" : " (field manager \(managers.joined(separator: ", ")))"
-      let services = conflicts.prefix(3).map(\.service).joined(separator: ", ")
+      let names = conflicts.prefix(3).map(\.service).joined(separator: ", ")
+      let services =
+        namesServices
+        ? names + (conflicts.count > 3 ? " and other Services" : "")
+        : "the Services that 'metallb status' lists"
       return """
-        another controller\(writer) keeps overwriting the load balancer status of \(services)\
-        \(conflicts.count > 3 ? " and other Services" : ""), which interrupts the announcement; \
+        another controller\(writer) keeps overwriting the load balancer status of \(services), \
+        which interrupts the announcement; \
         disable that controller, or set spec.loadBalancerClass in the MetalLB resource and \
         recreate the Services with the same spec.loadBalancerClass
         """

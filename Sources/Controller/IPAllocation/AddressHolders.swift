@@ -53,6 +53,14 @@ extension AddressHolders {
     return sharedAddresses[address]?.services.sorted() ?? []
   }
 
+  /// Returns whether a Service without a sharing key holds the address.
+  func isExclusive(_ address: IPAddress) -> Bool { exclusiveHolders[address] != nil }
+
+  /// Returns whether all Services that share the address satisfy a condition.
+  func allSharers(of address: IPAddress, satisfy condition: (ServiceKey) -> Bool) -> Bool {
+    sharedAddresses[address]?.services.allSatisfy(condition) ?? true
+  }
+
   /// Returns whether Services with a sharing key hold the address.
   func isShareable(_ address: IPAddress) -> Bool { sharedAddresses[address] != nil }
 
@@ -99,9 +107,11 @@ extension AddressHolders {
     sharingGroups[identity(sharing, in: pool)]?[PoolFamily(pool: pool, family: family)]?.slots.first
   }
 
-  /// Returns the pool's first address, in order of preference, that the Service can share with its current holders.
+  /// Returns the pool's first address, in order of preference, that the Service can share with its current holders and
+  /// that satisfies a condition.
   func firstShareableSlot(
-    in pool: Int, _ family: AddressFamily, for request: ServiceRequest, table: PoolTable
+    in pool: Int, _ family: AddressFamily, for request: ServiceRequest, table: PoolTable,
+    where condition: (IPAddress) -> Bool
   ) -> PoolSlot? {
     guard let sharing = request.sharing,
       let group = sharingGroups[identity(sharing, in: pool)]?[
@@ -110,8 +120,9 @@ extension AddressHolders {
       !request.ports.contains(where: { group.portCounts[$0] == group.slots.count })
     else { return nil }
     return group.slots.first { slot in
-      guard let existing = sharedAddresses[table.address(at: slot)] else { return false }
-      return !request.ports.contains { existing.ports[$0] != nil }
+      let address = table.address(at: slot)
+      guard let existing = sharedAddresses[address] else { return false }
+      return !request.ports.contains { existing.ports[$0] != nil } && condition(address)
     }
   }
 }

@@ -32,6 +32,8 @@ package enum AllocationError: Error, Hashable {
   case exhausted([AddressFamily])
   /// An additional address was requested, but the Service has no assignment that can be extended.
   case nothingToExtend
+  /// The Service would get other addresses than with the annotation that this annotation or label stands for.
+  case misspelledRequest(key: String)
 }
 
 /// The reason why two Services may not share an address.
@@ -51,9 +53,12 @@ package enum SharingConflict: Hashable, Sendable {
 }
 
 extension AllocationError: CustomStringConvertible {
-  /// The machine-readable reason and the human-readable message for events, logs and `explain`. The switch is
-  /// exhaustive so that a new case must define both.
-  package var details: (reason: PendingReason, message: String) {
+  /// The machine-readable reason and the human-readable message for logs and `explain`.
+  package var details: (reason: PendingReason, message: String) { details(for: .administrator) }
+
+  /// Returns the machine-readable reason and the human-readable message. The switch is exhaustive so that a new case
+  /// must define both.
+  package func details(for audience: Audience) -> (reason: PendingReason, message: String) {
     switch self {
     case .unknownPool(let pool): (.unknownPool, "pool \"\(pool)\" does not exist")
     case .notInAnyPool(let address): (.addressNotInPool, "\(address) is not in any pool")
@@ -69,19 +74,27 @@ extension AllocationError: CustomStringConvertible {
         .poolsFull,
         "no available IPs: the remaining addresses, such as \(address), belong to a node, the API server, the platform or the Service network, or are the network or broadcast address of a node's subnet; add other addresses to the pool, or request one of these with the metallb.io/loadBalancerIPs annotation"
       )
+    case .retained(let address, let service) where !audience.mayKnow(service):
+      (
+        .addressHeld,
+        "\(address) is retained for a deleted Service in another namespace; use a different address, or ask an administrator to release it as shown by 'metallb explain \(address)'"
+      )
     case .retained(let address, let service):
       (
         .addressHeld,
         "\(address) is retained for the deleted Service \(service); use a different address, or ask an administrator to release it by removing the key \(service.namespace).\(service.name) from the ConfigMap metallb-retained-addresses"
       )
     case .lingering(let address, let service):
-      (.addressHeld, "\(address) is still listed in the status of \(service)")
+      (.addressHeld, "\(address) is still listed in the status of \(audience.name(of: service))")
     case .setAside(let address, let service):
-      (.addressHeld, "\(address) is reserved for \(service), whose current address is expiring")
+      (
+        .addressHeld,
+        "\(address) is reserved for \(audience.name(of: service)), whose current address is expiring"
+      )
     case .usedExternally(let address, let service):
       (
         .addressHeld,
-        "\(address) is in use by \(service), which has it in spec.externalIPs or got it from another controller"
+        "\(address) is in use by \(audience.name(of: service)), which has it in spec.externalIPs or got it from another controller"
       )
     case .differentPools(let first, let firstPool, let second, let secondPool):
       (
@@ -113,7 +126,7 @@ extension AllocationError: CustomStringConvertible {
         "no available IPs: all \(families.formattedList) addresses in pool \"\(pool)\" are in use"
       )
     case .held(let address, let holder, let conflict):
-      (.addressHeld, "\(address) is already assigned to \(holder), \(conflict)")
+      (.addressHeld, "\(address) is already assigned to \(audience.name(of: holder)), \(conflict)")
     case .noEligiblePool:
       (
         .noPoolFits,
@@ -136,6 +149,11 @@ extension AllocationError: CustomStringConvertible {
       )
     case .nothingToExtend:
       (.noPoolFits, "the Service has no assignment that can be extended")
+    case .misspelledRequest(let key):
+      (
+        .invalidRequest,
+        "\(key) looks like a request but has no effect, so the Service would get a different address than intended: correct or remove it"
+      )
     }
   }
 

@@ -1,3 +1,4 @@
+import CompactCollections
 import NetworkAddresses
 
 extension Allocator {
@@ -7,6 +8,42 @@ extension Allocator {
   ///   retained for another Service or listed in the external IPs of another Service.
   func chooseAddresses(
     for request: ServiceRequest, held: [IPAddress] = []
+  ) throws(AllocationError) -> Placement {
+    let placement = try unorderedPlacement(for: request, held: held)
+    if held.isEmpty, case .key(let key, let intended)? = request.misspelling {
+      let meant = intended.flatMap { try? unorderedPlacement(for: $0, held: []) }?.all ?? []
+      guard placement.all.allSatisfy(meant.contains) else { throw .misspelledRequest(key: key) }
+    }
+    return ordered(placement, for: request, held: held)
+  }
+
+  /// Decides which address of a pair comes first. Upstream's speakers elect the node for both by the first one.
+  ///
+  /// Services that share an address therefore list the same one first. Otherwise, an existing order is kept, and a new
+  /// pair lists IPv4 first.
+  private func ordered(_ placement: Placement, for request: ServiceRequest, held: [IPAddress])
+    -> Placement
+  {
+    guard placement.additionalSlots.count == 1 else { return placement }
+    let slots = placement.all
+    let pair = table.addresses(at: placement)
+    guard pair[0].family != pair[1].family else { return placement }
+    let previous = held.isEmpty ? previousAddresses(for: request) : held
+    // A Service that is recreated with an additional family has no order to keep.
+    let hasOrder = previous.count > 1 || !held.isEmpty || !request.preferredAddresses.isEmpty
+    let isContinued = hasOrder && previous.contains(where: pair.contains)
+    let sharedFirst = pair.first { holders.isShareable($0) && isListedFirst($0, bySharersOf: $0) }
+    let family = sharedFirst?.family ?? (isContinued ? previous[0].family : .ipv4)
+    return pair[0].family == family
+      ? placement : Placement(first: slots[1], additionalSlots: [slots[0]])
+  }
+
+  private func isListedFirst(_ first: IPAddress, bySharersOf address: IPAddress) -> Bool {
+    holders.allSharers(of: address) { claims[$0]?.addresses.first == first }
+  }
+
+  private func unorderedPlacement(
+    for request: ServiceRequest, held: [IPAddress]
   ) throws(AllocationError) -> Placement {
     if !request.requestedAddresses.isEmpty {
       return try requestedPlacement(for: request, held: held)
@@ -42,10 +79,12 @@ extension Allocator {
   }
 
   /// Chooses the Service's replacement or its retained addresses if they are available. Falls back to its preferred
-  /// addresses. If an IP family is still missing, adds an address of that family from the same pool.
+  /// and then its released addresses. If an IP family is still missing, adds an address of that family from the same pool.
   func preferredPlacement(for request: ServiceRequest, held: [IPAddress] = []) -> Placement? {
     let retained = retentions[request.service]?.addresses ?? []
-    let candidates = replacement(for: request.service) + retained + request.preferredAddresses
+    let candidates =
+      replacement(for: request.service) + retained + request.preferredAddresses
+      + releasedAddresses(of: request.service)
     var slots: [PoolSlot] = []
     var counts = PerFamily(ipv4: 0, ipv6: 0)
     for address in candidates where counts[address.family] < request.addressesPerFamily {
@@ -59,14 +98,12 @@ extension Allocator {
       counts[address.family] += 1
     }
     guard let first = slots.first else { return nil }
-    slots += request.families.families.filter { counts[$0] == 0 }.compactMap {
-      firstAvailableSlot(for: request, in: table.pool(of: first), $0)
-    }
-    // If the first address had to be replaced, its replacement also comes first.
-    if slots.count == 2, request.addressesPerFamily == 1,
-      table.address(at: first).family != candidates.first?.family
-    {
-      slots.reverse()
+    // If the first address has to be replaced, its replacement also comes first.
+    let kept = table.address(at: first)
+    slots += request.families.families.filter { counts[$0] == 0 }.compactMap { family in
+      let comesFirst = family == candidates.first?.family
+      return firstAvailableSlot(
+        for: request, in: table.pool(of: first), family, after: comesFirst ? nil : kept)
     }
     return Placement(slots).flatMap { hasRequiredFamilies($0, for: request) ? $0 : nil }
   }
@@ -101,8 +138,7 @@ extension Allocator {
     try checkServiceAllocation(request, pool: pool)
     let found = request.families.firstResult { placement(for: request, in: pool, $0) }
     if let found { return found }
-    // Throw the error that explains why the full requirement cannot be met.
-    return try firstPlacement(for: request, in: pool, request.families.preferredChoice)
+    throw shortage(for: request, in: pool, request.families.preferredChoice)
   }
 
   private func requestedPlacement(
@@ -131,9 +167,7 @@ extension Allocator {
     var pinned = table.pinnedPools(for: request.service.namespace)
     pinned.removeAll { pool in (try? checkServiceAllocation(request, pool: pool)) == nil }
     if !pinned.isEmpty, let found = placement(for: request, inFirstOf: pinned) { return found }
-    let found = request.families.firstResult { choice in
-      unpinnedPlacement(for: request, choice: choice)
-    }
+    let found = bestPlacement(for: request) { unpinnedPlacement(for: request, choice: $0) }
     if let found { return found }
     let shortage = exhaustionError(for: request.families.families, pinnedPools: pinned)
     guard case .exhausted(let families) = shortage else { throw shortage }
@@ -144,11 +178,28 @@ extension Allocator {
     throw eligible.lazy.compactMap { exclusionError(in: $0, families) }.first ?? shortage
   }
 
-  /// Searches the pools in order. A pool that has all requested families wins over an earlier pool that has only one.
+  /// Searches the pools in order.
   private func placement(for request: ServiceRequest, inFirstOf pools: [Int]) -> Placement? {
-    request.families.firstResult { choice in
+    bestPlacement(for: request) { choice in
       pools.lazy.compactMap { placement(for: request, in: $0, choice) }.first
     }
+  }
+
+  /// Returns the result of a search for the best choice of families. A pool that has all requested families wins over
+  /// an earlier pool that has only one, unless their priorities are equal and only the earlier pool is advertised.
+  private func bestPlacement(for request: ServiceRequest, search: (FamilyChoice) -> Placement?)
+    -> Placement?
+  {
+    guard let best = request.families.firstResult(search) else { return nil }
+    let bestPool = table.pool(table.pool(of: best.first))
+    guard bestPool.advertising == .unadvertised else { return best }
+    let advertised = request.families.firstResult { choice -> Placement? in
+      guard let found = search(choice) else { return nil }
+      let pool = table.pool(table.pool(of: found.first))
+      let isEqual = pool.serviceAllocation?.priority == bestPool.serviceAllocation?.priority
+      return isEqual && pool.advertising != .unadvertised ? found : nil
+    }
+    return advertised ?? best
   }
 
   /// Locates addresses, which must be in the requested pool or in one of its alternatives.
@@ -185,75 +236,50 @@ extension Allocator {
     switch choice {
     case .one(let family):
       return firstAvailableSlot(for: request, in: pool, family).map { Placement(first: $0) }
-    case .both(let first):
-      guard let primary = firstAvailableSlot(for: request, in: pool, first),
-        let secondary = firstAvailableSlot(for: request, in: pool, first.other)
+    case .both:
+      guard let ipv4 = firstAvailableSlot(for: request, in: pool, .ipv4),
+        let ipv6 = firstAvailableSlot(for: request, in: pool, .ipv6, after: table.address(at: ipv4))
       else { return nil }
-      return Placement(first: primary, additionalSlots: [secondary])
+      return Placement(first: ipv4, additionalSlots: [ipv6])
     }
   }
 
-  func firstAvailableSlot(
-    for request: ServiceRequest, in pool: Int, _ family: AddressFamily
-  ) -> PoolSlot? {
-    let free =
-      table.firstFreeSlot(in: pool, family)
-      ?? (request.requestedPool == nil ? nil : table.firstFreeReservedSlot(in: pool, family))
-    guard request.sharing != nil else { return free }
-    let shareable = holders.firstShareableSlot(in: pool, family, for: request, table: table)
-      .flatMap {
-        handoverError(for: table.address(at: $0), to: request.service) == nil ? $0 : nil
-      }
-    guard let free, let shareable else { return free ?? shareable }
-    return min(free, shareable)
-  }
-
-  /// Returns a pool's first available addresses. If none are available, throws an error that explains why.
-  func firstPlacement(
-    for request: ServiceRequest, in pool: Int, _ choice: FamilyChoice
-  ) throws(AllocationError) -> Placement {
-    if let placement = placement(for: request, in: pool, choice) { return placement }
-    let name = table.pool(pool).name
-    let missing = choice.families.filter { !table.hasFamily($0, pool: pool) }
-    guard missing.isEmpty else { throw .poolMissingFamilies(pool: name, missing) }
-    let exhausted = choice.families.filter { firstAvailableSlot(for: request, in: pool, $0) == nil }
-    throw conflict(for: request, in: pool, families: exhausted)
-      ?? .poolExhausted(pool: name, exhausted)
-  }
-
-  /// Returns a more specific error than "pool exhausted", if there is one.
+  /// Returns the address of a pool that automatic allocation uses next. That is the first of:
   ///
-  /// First checks one address per family for a conflict: the pool's only address or, in a larger pool, the first
-  /// address with the Service's sharing key. Then checks the addresses that automatic allocation skips.
-  private func conflict(
-    for request: ServiceRequest, in pool: Int, families: [AddressFamily]
-  ) -> AllocationError? {
-    for family in families {
-      let shared = request.sharing.flatMap { holders.firstSlot(sharedBy: $0, in: pool, family) }
-      guard
-        let address = table.soleAddress(of: pool, family) ?? shared.map({ table.address(at: $0) })
+  /// 1. An address that the Service has released.
+  /// 2. The lowest address that is unused, or that the Service can share within its namespace. Unless only BGP announces
+  ///    the pool, all sharers must list the same address first, so that upstream's speakers elect one node for them.
+  /// 3. The address that another Service released first.
+  /// 4. Any address that the Service can share.
+  ///
+  /// - Parameter first: The address that the Service lists first, or `nil` if that is the returned one.
+  func firstAvailableSlot(
+    for request: ServiceRequest, in pool: Int, _ family: AddressFamily,
+    after first: IPAddress? = nil
+  ) -> PoolSlot? {
+    for address in releasedAddresses(of: request.service) where address.family == family {
+      guard let slot = selectableSlot(of: address, for: request), table.pool(of: slot) == pool,
+        (try? checkNotWithheld(address, from: request.service, isRequested: false)) != nil
       else { continue }
-      if quarantinedAddresses.contains(address) { return .quarantined(address) }
-      do {
-        try holders.check(address, in: pool, for: request)
-      } catch {
-        return error
+      return slot
+    }
+    let unused = table.firstUnusedSlot(in: pool, family)
+    var free: PoolSlot? {
+      unused ?? table.oldestReleasedSlot(in: pool, family)
+        ?? (request.requestedPool == nil ? nil : table.firstFreeReservedSlot(in: pool, family))
+    }
+    guard request.sharing != nil else { return free }
+    func shareableSlot(where condition: (IPAddress) -> Bool) -> PoolSlot? {
+      holders.firstShareableSlot(in: pool, family, for: request, table: table) {
+        condition($0) && handoverError(for: $0, to: request.service) == nil
       }
     }
-    return exclusionError(in: pool, families)
-  }
-
-  /// Returns the error that explains why no eligible pool has addresses of these families.
-  private func exhaustionError(for families: [AddressFamily], pinnedPools pinned: [Int])
-    -> AllocationError
-  {
-    guard !pinned.isEmpty || !table.unpinnedPools.isEmpty else { return .noEligiblePool }
-    let offers = { (expected: [AddressFamily]) in
-      let offered = { (pool: Int) in expected.allSatisfy { table.hasFamily($0, pool: pool) } }
-      return pinned.contains(where: offered) || table.unpinnedPools.contains(where: offered)
+    let hasElection = table.pool(pool).advertising != .bgpOnly
+    let harmless = shareableSlot { address in
+      holders.allSharers(of: address) { $0.namespace == request.service.namespace }
+        && (!hasElection || isListedFirst(first ?? address, bySharersOf: address))
     }
-    let missing = families.filter { !offers([$0]) }
-    guard missing.isEmpty else { return .noPoolWithFamilies(missing) }
-    return offers(families) ? .exhausted(families) : .noPoolWithBothFamilies
+    if let harmless { return min(harmless, unused ?? harmless) }
+    return free ?? shareableSlot { _ in true }
   }
 }

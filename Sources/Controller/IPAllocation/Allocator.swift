@@ -10,9 +10,10 @@ package import NetworkAddresses
 /// simulate a change.
 ///
 /// Selection is deterministic. Pinned pools (those with a `serviceAllocation`) that match the Service are tried first,
-/// by priority (0 last) and then name, followed by unpinned pools by name. All addresses of a Service come from one
-/// pool. Within a pool, blocks are tried in configuration order, each from its lowest address. An address that the
-/// Service may share is treated like a free one.
+/// by priority (0 last), followed by unpinned pools. Pools of equal rank are tried by name, with the unadvertised ones
+/// last. All addresses of a Service come from one pool. Within a pool, blocks are tried in configuration order, each
+/// from its lowest address. An address that the Service may share within its namespace is treated like a free one. An
+/// address that another Service has released (``Release``) is used last.
 ///
 /// Finding an address takes a bounded number of steps regardless of how full the pools are. Only the addresses of a
 /// single sharing key are scanned linearly.
@@ -31,14 +32,20 @@ package struct Allocator: Sendable {
     package var cause: AllocationError
   }
 
-  private var claims: CompactDictionary<ServiceKey, Claim> = [:]
+  private(set) var claims: CompactDictionary<ServiceKey, Claim> = [:]
   var table = PoolTable([])
   var holders = AddressHolders()
   /// Addresses that are not allocated automatically because another host on the link uses them.
   package private(set) var quarantinedAddresses: Set<IPAddress> = []
   /// The cluster's own addresses, which are allocated only if a Service requests them explicitly.
   package private(set) var reservedAddresses: Set<IPAddress> = []
-  /// The addresses that are kept for deleted Services.
+  /// The addresses that each Service has given up, the most recent first.
+  package internal(set) var releases: [ServiceKey: [Release]] = [:]
+  /// An index of ``releases``.
+  var formerHolders = AddressIndex()
+  /// The time of the most recent release.
+  package internal(set) var latestReleaseTime = Duration.zero
+  /// The released addresses that other Services cannot get.
   package internal(set) var retentions: [ServiceKey: Retention] = [:]
   var retainingServices = AddressIndex()
   /// The retentions canceled by each Service's last allocation. ``clearDisplacedRetentions(for:)`` removes them.
@@ -87,7 +94,12 @@ package struct Allocator: Sendable {
   ///   is now excluded, or if its addresses now belong to different pools. If a pool no longer allows the holders of an
   ///   address to share it, all of their claims are dropped, so that the caller can choose which to assign again.
   package mutating func setPools(_ pools: [Pool]) -> [LostClaim] {
-    replacePoolTable(with: PoolTable(pools, reservedNetworks: table.reservedNetworks))
+    let lostClaims = replacePoolTable(
+      with: PoolTable(pools, reservedNetworks: table.reservedNetworks))
+    for retention in retentions.values where !mayRetain(retention.addresses) {
+      endRetention(of: retention.service)
+    }
+    return lostClaims
   }
 
   private mutating func replacePoolTable(with new: PoolTable) -> [LostClaim] {
@@ -109,6 +121,7 @@ package struct Allocator: Sendable {
         lostClaims.append(LostClaim(service: service, addresses: claim.addresses, cause: error))
       }
     }
+    for address in formerHolders.addresses { updateReleaseTime(of: address) }
     return lostClaims.sorted { $0.service < $1.service }
   }
 
@@ -192,8 +205,9 @@ package struct Allocator: Sendable {
       let claim = Claim(
         addresses: table.addresses(at: placement), ports: request.ports, sharing: request.sharing)
       if previous != nil { availabilityGeneration += 1 }
-      let ended = retentions(
-        displacedBy: request.service, taking: claim.addresses.filter { !held.contains($0) })
+      let taken = claim.addresses.filter { !held.contains($0) }
+      let ended = retentions(displacedBy: request.service, taking: taken)
+      forgetReleases(of: taken, takenBy: request.service)
       let assignment = commit(request.service, claim, at: placement)
       setReplacement([], for: request.service)
       for retention in ended { endRetention(of: retention.service) }
@@ -207,7 +221,7 @@ package struct Allocator: Sendable {
     }
   }
 
-  /// How far the retained or preferred addresses of a Service satisfy its request.
+  /// How far the previous addresses of a Service satisfy its request.
   package enum PreferredAddressesFit: Sendable {
     /// The Service has no such addresses, or at least one would have to be replaced.
     case unavailable
@@ -221,7 +235,7 @@ package struct Allocator: Sendable {
   package func preferredAddressesFit(for request: ServiceRequest) -> PreferredAddressesFit {
     guard let placement = preferredPlacement(for: request) else { return .unavailable }
     let chosen = table.addresses(at: placement)
-    let preferred = retentions[request.service]?.addresses ?? request.preferredAddresses
+    let preferred = previousAddresses(for: request)
     let wanted = request.families.families.flatMap { family in
       preferred.filter { $0.family == family }.prefix(request.addressesPerFamily)
     }
@@ -247,9 +261,19 @@ package struct Allocator: Sendable {
       claim.addresses.allSatisfy({ $0.family == address.family }),
       let slot = table.slot(of: address)
     else { throw .nothingToExtend }
-    let added = try firstPlacement(
-      for: request, in: table.pool(of: slot), .one(address.family.other))
-    return try assign(request, to: claim.addresses + [table.address(at: added.first)])
+    return try appendAddress(of: address.family.other, in: table.pool(of: slot), to: claim, request)
+  }
+
+  private mutating func appendAddress(
+    of family: AddressFamily, in pool: Int, to claim: Claim, _ request: ServiceRequest
+  ) throws(AllocationError) -> Assignment {
+    guard
+      let slot = firstAvailableSlot(for: request, in: pool, family, after: claim.addresses.first)
+    else { throw shortage(for: request, in: pool, .one(family)) }
+    try checkServiceAllocation(request, pool: pool)
+    let address = table.address(at: slot)
+    forgetReleases(of: [address], takenBy: request.service)
+    return try assign(request, to: claim.addresses + [address])
   }
 
   /// Appends one of the request's ``ServiceRequest/externalAddresses``, which must be in the Service's current pool.
@@ -277,8 +301,7 @@ package struct Allocator: Sendable {
     }.sorted { ($0.count, $0.index) < ($1.count, $1.index) }
     for (count, _, family) in counts where count < request.addressesPerFamily {
       do {
-        let added = try firstPlacement(for: request, in: table.pool(of: slot), .one(family))
-        return try assign(request, to: claim.addresses + [table.address(at: added.first)])
+        return try appendAddress(of: family, in: table.pool(of: slot), to: claim, request)
       } catch {
         rejection = error
       }
@@ -341,38 +364,13 @@ package struct Allocator: Sendable {
       !table.avoids(address, pool: table.pool(of: slot)), !table.isFree(slot),
       services(on: address).isEmpty
     else { return }
-    table.markFree(slot)
+    table.markFree(slot, releasedAt: releaseTime(of: address))
     availabilityGeneration += 1
   }
 
   mutating func block(_ address: IPAddress) {
     guard let slot = table.slot(of: address), table.isFree(slot) else { return }
     table.markUsed(slot)
-  }
-
-  /// Returns an error that names an unassigned address in the pool that is reserved or used externally. Returns `nil`
-  /// if there is no such address.
-  func exclusionError(in pool: Int, _ families: [AddressFamily]) -> AllocationError? {
-    if let address = firstUnassignedAddress(of: externalUsers.addresses, in: pool, families),
-      let user = externalUsers[address].min()
-    {
-      return .usedExternally(address, by: user)
-    }
-    let inNetwork = families.lazy.compactMap { table.firstFreeReservedSlot(in: pool, $0) }.first
-    let address =
-      inNetwork.map { table.address(at: $0) }
-      ?? firstUnassignedAddress(of: reservedAddresses, in: pool, families)
-    return address.map { .onlyReservedLeft($0) }
-  }
-
-  /// Returns the lowest of these addresses that is in the pool and has no holder.
-  func firstUnassignedAddress(
-    of addresses: some Collection<IPAddress>, in pool: Int, _ families: [AddressFamily]
-  ) -> IPAddress? {
-    addresses.lazy.filter { address in
-      families.contains(address.family) && services(on: address).isEmpty
-        && table.slot(of: address).map { table.pool(of: $0) } == pool
-    }.min()
   }
 
   /// Throws if ``allocate(_:)`` would fail for a Service that holds no addresses.
@@ -387,60 +385,6 @@ package struct Allocator: Sendable {
     clearDisplacedRetentions(for: service)
     availabilityGeneration += 1
     return assignment(for: claim)
-  }
-}
-
-// MARK: - Rules
-
-extension Allocator {
-  /// Returns the slots of the addresses. Throws unless all addresses are assignable and belong to the same pool.
-  func placement(
-    of addresses: [IPAddress], requestedPool: String? = nil
-  ) throws(AllocationError) -> Placement {
-    var placement: Placement?
-    for address in addresses {
-      guard let slot = table.slot(of: address) else { throw .notInAnyPool(address) }
-      let pool = table.pool(of: slot)
-      if let first = placement?.first, table.pool(of: first) != pool {
-        throw .differentPools(
-          addresses[0], pool: table.pool(table.pool(of: first)).name,
-          address, otherPool: table.pool(pool).name)
-      }
-      if table.avoids(address, pool: pool) {
-        throw .avoidedAddress(address, pool: table.pool(pool).name)
-      }
-      if quarantinedAddresses.contains(address) { throw .quarantined(address) }
-      if let requestedPool, table.pool(pool).name != requestedPool {
-        throw .notInRequestedPool(address, owner: table.pool(pool).name, requested: requestedPool)
-      }
-      if placement == nil {
-        placement = Placement(first: slot)
-      } else {
-        placement?.additionalSlots.append(slot)
-      }
-    }
-    guard let placement else { throw .familyMismatch(addresses: addresses, expected: []) }
-    return placement
-  }
-
-  /// Checks that the Service may hold the addresses at these slots.
-  func checkCanHold(_ request: ServiceRequest, at placement: Placement) throws(AllocationError) {
-    try checkServiceAllocation(request, pool: table.pool(of: placement.first))
-    for slot in placement.all where !table.isFree(slot) {
-      try holders.check(table.address(at: slot), in: table.pool(of: slot), for: request)
-    }
-  }
-
-  /// Throws unless the pool's `serviceAllocation` matches the Service's namespace and labels.
-  func checkServiceAllocation(_ request: ServiceRequest, pool: Int) throws(AllocationError) {
-    let pool = table.pool(pool)
-    guard let allocation = pool.serviceAllocation else { return }
-    guard allocation.matches(namespace: request.service.namespace) else {
-      throw .namespaceNotAllowed(pool: pool.name, namespace: request.service.namespace)
-    }
-    guard allocation.matches(labels: request.labels) else {
-      throw .labelsNotSelected(pool: pool.name)
-    }
   }
 }
 
@@ -459,6 +403,7 @@ extension Allocator {
   ) -> Assignment {
     if claims.updateValue(claim, forKey: service) == nil { record(service, claim, at: placement) }
     if !retentions.isEmpty { endRetention(of: service) }
+    forgetReleases(supersededBy: claim, of: service)
     return Assignment(
       pool: table.pool(table.pool(of: placement.first)).name, addresses: claim.addresses)
   }
@@ -480,7 +425,7 @@ extension Allocator {
       if holders.remove(service, claim, from: address, at: slot, pool: pool),
         !isExcluded(address)
       {
-        table.markFree(slot)
+        table.markFree(slot, releasedAt: releaseTime(of: address))
       }
     }
     return claim

@@ -28,16 +28,16 @@ extension Placement {
   }
 }
 
-/// A single address family, or both families in a given order.
+/// A single address family, or both families.
 enum FamilyChoice {
   case one(AddressFamily)
-  case both(first: AddressFamily)
+  case both
 
-  /// The families, in the order of the Service's status.
+  /// The families, in the order of a new status.
   var families: [AddressFamily] {
     switch self {
     case .one(let family): [family]
-    case .both(let first): [first, first.other]
+    case .both: [.ipv4, .ipv6]
     }
   }
 }
@@ -47,7 +47,7 @@ extension FamilyRequirement {
   var preferredChoice: FamilyChoice {
     switch self {
     case .single(let family): .one(family)
-    case .preferDual(let first), .requireDual(let first): .both(first: first)
+    case .preferDual, .requireDual: .both
     }
   }
 

@@ -12,16 +12,27 @@ package struct Pool: Sendable, Hashable {
   package var avoidBuggyIPs: Bool
   /// The Services that the pool is restricted to, or `nil` for an unpinned pool.
   package var serviceAllocation: ServiceAllocation?
-  /// The retention period for the addresses of a deleted Service, or `nil` to release them immediately.
+  /// How long the addresses of a deleted Service are withheld from other Services, or `nil` not to withhold them.
   package var retainFor: Duration?
   /// Whether `Local` Services with different selectors may share an address.
   package var allowsLocalSharing: Bool
+  package var advertising: Advertising
+
+  /// How the addresses of a pool are announced.
+  package enum Advertising: Sendable, Hashable {
+    /// No advertisement selects the pool.
+    case unadvertised
+    /// One node announces each address, possibly in addition to BGP.
+    case layer2
+    case bgpOnly
+  }
 
   package init(
     name: String, blocks: [CIDRBlock], autoAssign: Bool = true, avoidBuggyIPs: Bool = false,
     serviceAllocation: ServiceAllocation? = nil, retainFor: Duration? = nil,
-    allowsLocalSharing: Bool = false
+    allowsLocalSharing: Bool = false, advertising: Advertising = .layer2
   ) {
+    self.advertising = advertising
     self.allowsLocalSharing = allowsLocalSharing
     self.retainFor = retainFor
     self.name = name

@@ -3,8 +3,8 @@ import NetworkAddresses
 
 /// The pools and their free addresses.
 ///
-/// Pools are stored in the order in which they are tried: pinned pools by priority and name, then unpinned pools by
-/// name, then pools that are used only on request. Blocks are stored in the same order, so ``PoolSlot`` values sort by
+/// Pools are stored in the order in which they are tried: pinned pools by priority, then unpinned pools, then pools that
+/// are used only on request. Blocks are stored in the same order, so ``PoolSlot`` values sort by
 /// preference.
 struct PoolTable: Sendable {
   private struct Block {
@@ -23,8 +23,10 @@ struct PoolTable: Sendable {
     var availableBlocks = FreeIndex(last: 0)
     var capacity: UInt128 = 0
     var assignedCount: UInt128 = 0
+    /// The free addresses that are used last. The blocks list them as taken.
+    var releasedSlots = ReleasedSlots()
 
-    var hasFreeAddress: Bool { availableBlocks.firstFree != nil }
+    var hasFreeAddress: Bool { availableBlocks.firstFree != nil || releasedSlots.oldest != nil }
   }
 
   private struct State {
@@ -73,17 +75,19 @@ struct PoolTable: Sendable {
     indexBlockStarts()
   }
 
-  /// Sorts pinned pools first, by priority (0 last) and name, then unpinned pools, and then pools without `autoAssign`.
-  /// The last two groups are sorted by name.
+  /// Sorts pinned pools first, by priority (0 last), then unpinned pools, and then pools without `autoAssign`. Pools
+  /// of equal rank are sorted by name, with the unadvertised ones last.
   private static func sortedByPreference(_ pools: [Pool]) -> [Pool] {
     let rank = { (pool: Pool) in
       guard pool.autoAssign else { return (2, 0) }
       guard let allocation = pool.serviceAllocation else { return (1, 0) }
       return (0, allocation.priority == 0 ? Int.max : allocation.priority)
     }
-    return pools.map { (rank($0), $0) }
-      .sorted { ($0.0.0, $0.0.1, $0.1.name) < ($1.0.0, $1.0.1, $1.1.name) }
-      .map(\.1)
+    let key = { (pool: Pool) -> (Int, Int, Int, String) in
+      let (group, priority) = rank(pool)
+      return (group, priority, pool.advertising == .unadvertised ? 1 : 0, pool.name)
+    }
+    return pools.sorted { key($0) < key($1) }
   }
 
   /// Drops blocks that overlap another block. Validated pools have no overlaps, but this guarantees that each address
@@ -218,8 +222,13 @@ extension PoolTable {
     return octet == 0 || octet == 255
   }
 
-  /// Returns the pool's first free address, trying its blocks in configuration order.
-  func firstFreeSlot(in pool: Int, _ family: AddressFamily) -> PoolSlot? {
+  /// Returns the pool's free address that was released first.
+  func oldestReleasedSlot(in pool: Int, _ family: AddressFamily) -> PoolSlot? {
+    poolStates[pool].families[family].releasedSlots.oldest
+  }
+
+  /// Returns the pool's first free address that has not been released recently, trying its blocks in configuration order.
+  func firstUnusedSlot(in pool: Int, _ family: AddressFamily) -> PoolSlot? {
     let blocks = poolStates[pool].families[family].blocks
     guard let relativeIndex = poolStates[pool].families[family].availableBlocks.firstFree else {
       return nil
@@ -282,7 +291,9 @@ extension PoolTable {
   func isReserved(_ slot: PoolSlot) -> Bool { blocks[slot.block].isReserved }
 
   func isFree(_ slot: PoolSlot) -> Bool {
-    blocks[slot.block].freeOffsets.isFree(slot.offset)
+    if blocks[slot.block].freeOffsets.isFree(slot.offset) { return true }
+    let family = blocks[slot.block].range.family
+    return poolStates[pool(of: slot)].families[family].releasedSlots.contains(slot)
   }
 
   /// Returns the pinned auto-assign pools that include this namespace or do not restrict namespaces, in order.
@@ -313,6 +324,7 @@ extension PoolTable {
     let pool = blocks[slot.block].pool
     let family = blocks[slot.block].range.family
     poolStates[pool].families[family].assignedCount += 1
+    poolStates[pool].families[family].releasedSlots.remove(slot)
     guard !blocks[slot.block].isReserved, blocks[slot.block].freeOffsets.firstFree == nil else {
       return
     }
@@ -324,15 +336,20 @@ extension PoolTable {
     }
   }
 
-  mutating func markFree(_ slot: PoolSlot) {
+  /// Frees a used slot. With a release time, the slot is used only after all slots that have none.
+  mutating func markFree(_ slot: PoolSlot, releasedAt time: Duration?) {
     let pool = blocks[slot.block].pool
     let family = blocks[slot.block].range.family
     let hadFreeAddress = poolStates[pool].families[family].hasFreeAddress
-    blocks[slot.block].freeOffsets.markFree(slot.offset)
     poolStates[pool].families[family].assignedCount -= 1
-    guard !blocks[slot.block].isReserved else { return }
-    let relativeIndex = slot.block - poolStates[pool].families[family].blocks.lowerBound
-    poolStates[pool].families[family].availableBlocks.markFree(UInt128(relativeIndex))
+    if blocks[slot.block].isReserved { return blocks[slot.block].freeOffsets.markFree(slot.offset) }
+    if let time {
+      poolStates[pool].families[family].releasedSlots.insert(slot, releasedAt: time)
+    } else {
+      blocks[slot.block].freeOffsets.markFree(slot.offset)
+      let relativeIndex = slot.block - poolStates[pool].families[family].blocks.lowerBound
+      poolStates[pool].families[family].availableBlocks.markFree(UInt128(relativeIndex))
+    }
     guard unpinnedPools.contains(pool), !hadFreeAddress else { return }
     let position = UInt128(pool - unpinnedPools.lowerBound)
     availableUnpinnedPools[family].markFree(position)

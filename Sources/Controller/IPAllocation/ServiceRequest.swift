@@ -69,13 +69,13 @@ package struct SharingIdentity: Sendable, Hashable {
 /// The address families that a Service requests.
 package enum FamilyRequirement: Sendable, Hashable {
   case single(AddressFamily)
-  /// Both families, or one if no pool has both. `first` is the primary family, which is listed first in the status and
-  /// is preferred if only one address is allocated.
+  /// Both families, or one if no pool has both. `first` is the primary family, which is preferred if only one
+  /// address is allocated.
   case preferDual(first: AddressFamily)
-  /// Both families or no address at all. `first` is the primary family, which is listed first in the status.
-  case requireDual(first: AddressFamily)
+  /// Both families or no address at all.
+  case requireDual
 
-  /// The requested families, in the order of the Service's status.
+  /// The requested families, IPv4 first.
   package var families: [AddressFamily] { preferredChoice.families }
 }
 
@@ -100,6 +100,8 @@ package struct ServiceRequest: Sendable, Hashable {
   package var preferredAddresses: [IPAddress] = []
   /// The Service's own external IPs. The Service may hold them in addition to ``addressesPerFamily``.
   package var externalAddresses: [IPAddress] = []
+  /// The mistake in the Service's annotations, if it could affect the addresses.
+  package var misspelling: Misspelling?
 
   package init(
     service: ServiceKey, labels: [String: String] = [:], ports: [ServicePort],
@@ -114,6 +116,12 @@ package struct ServiceRequest: Sendable, Hashable {
     self.requestedAddresses = requestedAddresses
     self.requestedPool = requestedPool
   }
+}
+
+/// A misspelled request. A Service gets its first addresses only if the intended request would get them too.
+package indirect enum Misspelling: Sendable, Hashable {
+  /// - Parameter intended: The request with the mistake corrected, or `nil` if that request is invalid.
+  case key(String, intended: ServiceRequest?)
 }
 
 extension AddressFamily {

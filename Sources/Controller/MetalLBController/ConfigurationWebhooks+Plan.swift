@@ -5,7 +5,7 @@ import ServiceAssignment
 import WebhookServer
 
 extension ConfigurationWebhooks {
-  /// The maximum number of Services that are named in warnings.
+  /// The maximum number of Services that get a warning of their own.
   private static let maximumWarnings = 5
 
   /// Returns a handler that allows every change and warns about likely mistakes and the effects on Services.

@@ -1,6 +1,7 @@
 import ConfigurationWatch
 import ControllerRuntime
 import KubernetesClient
+import ServiceLifecycle
 
 extension MetalLBControllerService {
   /// Creates the manager for one term of leadership.
@@ -45,6 +46,12 @@ extension MetalLBControllerService {
     let releasedStates = ReleasedStateReconciler(
       speakerStates: informers.cluster.speakerStates, client: client, manager: manager)
 
+    // Services stop in reverse order, so this one stops after the reconcilers, and before the Lease is released.
+    let lastWrite = ClosureService {
+      try await gracefulShutdown()
+      await retention.recordAllServices()
+    }
+    manager.add(services: [lastWrite])
     manager.add(secret, name: "secret")
     manager.add(configuration, name: "configuration", watchdog: watchdog)
     manager.add(state, name: "configurationState")

@@ -1,5 +1,6 @@
 import KubernetesAPI
 import MetalLBAPI
+import ServiceAssignment
 
 /// Keeps long third-party annotations out of the Service cache. A Service status update replaces all annotations, and
 /// third-party annotations can total 256 KB. Instead of keeping long annotations in memory, the controller rereads them
@@ -21,7 +22,9 @@ extension ObjectMeta {
         ? size : size + entry.key.utf8.count + entry.value.utf8.count
     }
     guard size > Self.maximumAnnotationBytes else { return }
-    removeNonMetalLBAnnotations()
+    annotations = annotations.filter {
+      ServiceAnnotation.hasMetalLBPrefix($0.key) || Self.isMeantForMetalLB($0.key)
+    }
     annotations[Self.droppedAnnotationsKey] = ""
   }
 

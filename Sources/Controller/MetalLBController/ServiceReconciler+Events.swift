@@ -68,7 +68,7 @@ extension ServiceReconciler {
         ])
     case .kept(let addresses):
       logger.warning(
-        "the Service's address is not in any valid pool; keeping the address as long as any pool is invalid",
+        "the Service's address is not in any valid pool; keeping the address as long as its pool is invalid",
         metadata: ["service": name, "ip": .addressList(addresses)])
     case .failed(.addressExpiring): break
     case .failed(let failure):

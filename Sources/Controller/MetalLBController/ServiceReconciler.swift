@@ -230,11 +230,22 @@ final class ServiceReconciler: Reconciler {
     allocationChanges.send(())
   }
 
-  /// Releases the addresses retained for the given Services, and any retained addresses that have expired.
+  /// Adds the entries that another client has written to the retention ConfigMap, as when a backup is restored.
+  func addRetentions(_ entries: [RetainedAddresses]) {
+    state.withLock { state in
+      // Otherwise, the whole ConfigMap is yet to be read.
+      guard state.retentionRecord == .restored else { return }
+      state.convergence.now = time.wallClock
+      state.convergence.restoreRetentions(entries)
+    }
+  }
+
+  /// Forgets the given entries and those that have expired.
+  /// - Parameter includesAllServices: Whether to return entries for all existing Services too.
   /// - Returns: The entries to store and the time until the next expiry, or `nil` before the first configuration.
   ///   The entries are `nil` until the stored ones have been read.
   func updateRetentions(
-    releasing released: [NamespacedName]
+    releasing released: [RetainedAddresses], includesAllServices: Bool = false
   ) -> (entries: [RetainedAddresses]?, nextExpiry: Duration?)? {
     var hasChanged = false
     defer { if hasChanged { queue.add(.pendingServices) } }
@@ -245,13 +256,13 @@ final class ServiceReconciler: Reconciler {
       restoreRetentions(in: &state)
       let unreadable = state.unreadableServices
       for service in unreadable { state.convergence.renewRetention(of: service) }
-      for service in released { state.convergence.endRetention(of: service) }
+      for entry in released { state.convergence.forget(entry) }
       let nextExpiry = state.convergence.expireRetentions()
-      var entries = state.convergence.limitRetentions()
+      var entries = state.convergence.limitRetentions(includesAllServices: includesAllServices)
       hasChanged = state.convergence.allocator.availabilityGeneration != before
       guard state.retentionRecord == .restored else { return (nil, nextExpiry) }
       // A Service has no claim while it or its pool is unreadable, but it has not been deleted.
-      for (index, entry) in entries.enumerated() where entry.retainedSince != nil {
+      for (index, entry) in entries.enumerated() where !entry.isPreference {
         let isKept =
           state.convergence.mayBeMissingPools
           && services.lookup(entry.service).ifPresent?.ingressIPs.isEmpty == false

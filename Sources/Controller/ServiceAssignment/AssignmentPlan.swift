@@ -173,11 +173,13 @@ package struct AssignmentPlan: Sendable, Hashable {
   /// Whether any Service would lose its address, change its address or no longer be announced.
   package var isDisruptive: Bool { changes.contains { $0.kind.isDisruptive } }
 
-  /// Returns one line per disrupted Service. Beyond `limit` lines, the rest are summarized as a count.
+  /// Returns one line per disrupted Service, up to `limit`, and a summary. No line names a Service, because any Pod can
+  /// send a request to a webhook.
   package func warnings(limit: Int = 10) -> [String] {
-    let lines = changes.filter { $0.kind.isDisruptive }.map(\.description)
-    guard lines.count > limit else { return lines }
-    return lines.prefix(limit) + ["and \(lines.count - limit) more"]
+    let lines = changes.filter { $0.kind.isDisruptive }.map { "a Service \($0.effect)" }
+    guard !lines.isEmpty else { return [] }
+    let services = lines.count == 1 ? "this Service" : "all \(lines.count) Services"
+    return lines.prefix(limit) + ["to see \(services) and the reasons, run 'metallb plan'"]
   }
 }
 
@@ -215,16 +217,18 @@ extension AssignmentPlan.Change {
 extension AssignmentPlan.Change: CustomStringConvertible {
   /// A sentence such as `Service default/a would change its address from 10.0.0.1 to 10.1.0.1: …`.
   package var description: String {
+    "Service \(service) \(effect)\(reason.isEmpty ? "" : ": \(reason)")"
+  }
+
+  fileprivate var effect: String {
     let (old, new) = (before.joined(separator: ", "), after.joined(separator: ", "))
-    let effect =
-      switch kind {
-      case .loses: "would lose its address \(old)"
-      case .changes: "would change its address from \(old) to \(new)"
-      case .notAnnounced: "would keep its address \(old), but no node would announce it"
-      case .notVerified, .newlyAnnounced: "would keep its address \(old)"
-      case .gains: "would be assigned the address \(new)"
-      }
-    return "Service \(service) \(effect)\(reason.isEmpty ? "" : ": \(reason)")"
+    return switch kind {
+    case .loses: "would lose its address \(old)"
+    case .changes: "would change its address from \(old) to \(new)"
+    case .notAnnounced: "would keep its address \(old), but no node would announce it"
+    case .notVerified, .newlyAnnounced: "would keep its address \(old)"
+    case .gains: "would be assigned the address \(new)"
+    }
   }
 }
 
@@ -238,7 +242,8 @@ private struct AssignmentSimulation {
   private let otherClassServices: [Service]
 
   init(_ services: [Service], loadBalancerClass: String) {
-    let convergence = ServiceConvergence(loadBalancerClass: loadBalancerClass)
+    var convergence = ServiceConvergence(loadBalancerClass: loadBalancerClass)
+    convergence.namesAllServices = true
     let managed = services.filter { convergence.isManaged($0) }
     self.services = Dictionary(managed.map { ($0.namespacedName, $0) }) { first, _ in first }
     otherClassServices = services.filter { !convergence.isManaged($0) }
@@ -283,7 +288,7 @@ private struct AssignmentSimulation {
 }
 
 extension ConfiguredPool {
-  fileprivate var isAdvertised: Bool { !l2Advertisements.isEmpty || !bgpAdvertisements.isEmpty }
+  fileprivate var isAdvertised: Bool { advertising != .unadvertised }
 
   /// Returns whether the pool offers all addresses of `old` on the same terms.
   fileprivate func extends(_ old: ConfiguredPool) -> Bool {

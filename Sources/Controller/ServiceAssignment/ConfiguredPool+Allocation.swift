@@ -13,7 +13,13 @@ extension ConfiguredPool {
         IPAllocation.ServiceAllocation(
           priority: $0.priority, namespaces: $0.namespaces,
           serviceSelectors: $0.serviceSelectors.map { ServiceSelector($0) })
-      }, retainFor: extensions.retainFor, allowsLocalSharing: extensions.allowsLocalSharing)
+      }, retainFor: extensions.retainFor, allowsLocalSharing: extensions.allowsLocalSharing,
+      advertising: advertising)
+  }
+
+  var advertising: Pool.Advertising {
+    guard l2Advertisements.isEmpty else { return .layer2 }
+    return bgpAdvertisements.isEmpty ? .unadvertised : .bgpOnly
   }
 }
 

@@ -70,6 +70,38 @@ extension ObjectMeta {
   }
 }
 
+extension Service {
+  /// Returns the Service with the annotations that its misspelled annotations and misplaced labels stand for, along
+  /// with the first of their keys. Returns `nil` if it has no such mistake.
+  func correctingAnnotations() -> (key: String, service: Service)? {
+    let warnings = metadata.annotationWarnings
+    guard !warnings.isEmpty else { return nil }
+    var corrections = warnings.compactMap { warning in
+      warning.replacement.map { (warning.key, $0, metadata.annotations[warning.key]) }
+    }
+    // A label with a similar name may be meant for a pool's `serviceSelectors`.
+    for annotation in ServiceAnnotation.allCases {
+      let keys = [annotation.key, annotation.deprecatedKey].compactMap(\.self)
+      guard let key = keys.first(where: { metadata.labels[$0] != nil }),
+        keys.allSatisfy({ metadata.annotations[$0] == nil })
+      else { continue }
+      corrections.append((key, annotation.key, metadata.labels[key]))
+    }
+    guard let (firstKey, _, _) = corrections.first else { return nil }
+    var corrected = self
+    corrected.metadata.annotations = metadata.annotations.filter { key, _ in
+      ServiceAnnotation.allCases.contains { $0.key == key || $0.deprecatedKey == key }
+    }
+    for (_, replacement, value) in corrections {
+      corrected.metadata.annotations[replacement] = value
+      if replacement == ServiceAnnotation.loadBalancerIPs.key {
+        corrected.spec?.loadBalancerIP = nil
+      }
+    }
+    return (firstKey, corrected)
+  }
+}
+
 extension ServiceAnnotation {
   /// Annotation names that users often guess, each mapped to the intended annotation. Typos are matched separately.
   private static let commonMistakes: [String: Self] = [

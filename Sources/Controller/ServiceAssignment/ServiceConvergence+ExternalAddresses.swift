@@ -68,6 +68,11 @@ extension ServiceConvergence {
     }
   }
 
+  private func holderName(of address: IPAddress, shownTo service: Service) -> String? {
+    let audience = audience(of: ServiceKey(service.namespacedName))
+    return allocator.services(on: address).first.map(audience.name(of:))
+  }
+
   /// Returns warnings for the `externalIPs` that appear to be meant for MetalLB but are not announced.
   func externalIPWarnings(for service: Service, assigned: [IPAddress]) -> [ServiceEvent] {
     let unassigned = service.parsedExternalIPs.filter { !assigned.contains($0) }
@@ -77,7 +82,7 @@ extension ServiceConvergence {
         cause =
           if !pool.isAvailable(to: service.metadata) {
             "the serviceAllocation of pool \"\(pool.name)\" excludes this Service"
-          } else if let holder = allocator.services(on: address).first {
+          } else if let holder = holderName(of: address, shownTo: service) {
             "it is assigned to \(holder); use a different address"
           } else if pool.extensions.externalIPs == .request {
             "the Service already has or requests other addresses; to switch to this one, request it with the metallb.io/loadBalancerIPs annotation"
@@ -108,7 +113,7 @@ extension ServiceConvergence {
           cause = "add \(name) to spec.extensions.announceForClasses in pool \"\(pool.name)\""
         } else if !pool.isAvailable(to: service.metadata) {
           cause = "the serviceAllocation of pool \"\(pool.name)\" excludes this Service"
-        } else if let holder = allocator.services(on: address).first {
+        } else if let holder = holderName(of: address, shownTo: service) {
           cause = "it is assigned to \(holder); use a different address"
         } else {
           return nil

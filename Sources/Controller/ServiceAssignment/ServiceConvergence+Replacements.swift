@@ -27,7 +27,7 @@ extension ServiceConvergence {
     let hasMoved = allocator.assignment(of: key).map { $0.addresses != addresses } ?? false
     // The Services of an invalid pool stay where they are, and must not block other pools indefinitely.
     let pool = intent.annotations.allocatedFromPool.flatMap { configuration.pool(named: $0) }
-    let mayBeInMissingPool = mayBeMissingPools && pool == nil
+    let mayBeInMissingPool = mayBeMissingPool(of: intent) && pool == nil
     guard !hasMoved, !mayBeInMissingPool else { return endDisplacement(of: key) }
     request.preferredAddresses = addresses
     displacedRequests[key] = request
@@ -78,7 +78,7 @@ extension ServiceConvergence {
     let key = request.service
     let claimed = allocator.assignment(of: key)?.addresses ?? []
     let hasAddresses = !claimed.isEmpty || displacedRequests[key] != nil
-    let previous = allocator.retentions[key]?.addresses ?? request.preferredAddresses
+    let previous = allocator.previousAddresses(for: request)
     let isExplicit = !request.requestedAddresses.isEmpty
     guard isExplicit || !hasAddresses else { return }
     let own = claimed + allocator.replacement(for: key)

@@ -4,21 +4,36 @@ import IPAllocation
 package import KubernetesAPI
 import NetworkAddresses
 
-/// The rules that retain a deleted Service's addresses in case it is recreated.
+/// The rules that remember the addresses that a Service has released, in case it needs them again or is recreated.
 extension ServiceConvergence {
   /// The number of bytes that the entries may use. A ConfigMap holds 1 MiB.
   private static let retentionCapacity = 1_000_000
 
-  /// Ends the retentions that do not fit into the ConfigMap, and returns the entries to store.
+  /// Forgets the releases that do not fit into the ConfigMap, and returns the entries to store.
   ///
   /// The namespace that uses the most space gives up entries first, so one tenant cannot displace those of another. It
-  /// gives up its oldest retentions, and then the entries of existing Services.
-  package mutating func limitRetentions() -> [RetainedAddresses] {
-    let entries = retainedAddresses
+  /// gives up its oldest preferences, then its oldest retentions, and then the entries of existing Services.
+  ///
+  /// - Parameter includesAllServices: Whether to add all existing Services, as far as there is room for them.
+  package mutating func limitRetentions(includesAllServices: Bool = false) -> [RetainedAddresses] {
+    var entries = limiting(retainedAddresses)
+    guard includesAllServices else { return entries }
+    var totalSize = entries.reduce(0) { $0 + $1.storedSize }
+    for key in records.keys.sorted() where retainableAddresses(of: key) == nil {
+      guard let addresses = allocator.assignment(of: key)?.addresses else { continue }
+      let entry = RetainedAddresses(
+        service: key.namespacedName, addresses: addresses, retainedSince: nil, isPreference: true)
+      totalSize += entry.storedSize
+      if totalSize <= Self.retentionCapacity { entries.append(entry) }
+    }
+    return entries
+  }
+
+  private mutating func limiting(_ entries: [RetainedAddresses]) -> [RetainedAddresses] {
     guard entries.reduce(0, { $0 + $1.storedSize }) > Self.retentionCapacity else { return entries }
     var ranked: [(namespaceSize: Int, entry: RetainedAddresses)] = []
     var namespaceSizes: [String: Int] = [:]
-    for entry in entries.sorted(by: { $0.recency > $1.recency }) {
+    for entry in entries.sorted(by: { $0.importance > $1.importance }) {
       let size = namespaceSizes[entry.service.namespace, default: 0] + entry.storedSize
       namespaceSizes[entry.service.namespace] = size
       ranked.append((size, entry))
@@ -31,23 +46,31 @@ extension ServiceConvergence {
       if totalSize <= Self.retentionCapacity {
         stored.append(entry)
       } else {
-        endRetention(of: entry.service)
+        forget(entry)
       }
     }
     return stored
   }
 
-  /// The entries for all retentions, and for the existing Services whose pool retains addresses.
+  /// The entries for all retentions and releases, and for the existing Services whose pool retains addresses.
   var retainedAddresses: [RetainedAddresses] {
-    let deleted = allocator.retentions.values.map { retention in
+    var entries = allocator.retentions.values.map { retention in
       RetainedAddresses(
         service: retention.service.namespacedName, addresses: retention.addresses,
-        retainedSince: Timestamp(seconds: retention.deletionTime.components.seconds))
+        retainedSince: Self.epoch.advanced(by: retention.deletionTime))
+    }
+    for (key, releases) in allocator.releases {
+      let retained = allocator.retentions[key]?.addresses ?? []
+      entries += releases.filter { !$0.addresses.allSatisfy(retained.contains) }.map {
+        RetainedAddresses(
+          service: key.namespacedName, addresses: $0.addresses,
+          retainedSince: Self.epoch.advanced(by: $0.time), isPreference: true)
+      }
     }
     guard configuration.pools.contains(where: { $0.extensions.retainFor != nil }) else {
-      return deleted
+      return entries
     }
-    return deleted
+    return entries
       + records.keys.compactMap { key in
         retainableAddresses(of: key).map {
           RetainedAddresses(service: key.namespacedName, addresses: $0, retainedSince: nil)
@@ -55,39 +78,61 @@ extension ServiceConvergence {
       }
   }
 
-  /// Ends the retentions that have expired, and returns the time until the next one expires.
+  /// Ends the retentions and releases that have expired, and returns the time until the next one expires.
   package mutating func expireRetentions() -> Duration? {
-    guard now != nil else { return nil }
-    allocator.expireRetentions(now: timeSinceEpoch)
-    return allocator.retentions.values.map { allocator.expiry(of: $0) - timeSinceEpoch }.min()
+    guard let time = now?.duration(since: Self.epoch) else { return nil }
+    return allocator.expireReleases(now: time).map { $0 - time }
   }
 
-  /// Releases the addresses retained for a deleted Service.
-  package mutating func endRetention(of service: NamespacedName) {
-    allocator.endRetention(of: ServiceKey(service))
+  /// Treats the addresses of an entry as if its Service had never had them.
+  package mutating func forget(_ entry: RetainedAddresses) {
+    let key = ServiceKey(entry.service)
+    if !entry.isPreference { allocator.endRetention(of: key) }
+    allocator.forgetRelease(of: entry.addresses, by: key)
   }
 
-  /// Restores the retentions stored in the ConfigMap. ``adopt(_:)`` then ends the retentions of the Services that still
-  /// exist.
-  mutating func restoreRetentions(_ entries: [RetainedAddresses]) {
+  /// Adds entries of the ConfigMap. They have no effect on the addresses that Services hold, or that ``adopt(_:)`` then
+  /// claims for them.
+  package mutating func restoreRetentions(_ entries: [RetainedAddresses]) {
+    let latest = releaseTime
     for entry in entries {
-      allocator.retain(
-        Retention(
-          service: ServiceKey(entry.service), addresses: entry.addresses,
-          deletionTime: entry.retainedSince.map { .seconds($0.seconds) } ?? timeSinceEpoch))
+      let key = ServiceKey(entry.service)
+      let time = entry.retainedSince?.duration(since: Self.epoch) ?? latest
+      if entry.isPreference {
+        allocator.recordRelease(of: entry.addresses, by: key, at: time)
+      } else {
+        allocator.retain(Retention(service: key, addresses: entry.addresses, deletionTime: time))
+      }
     }
   }
 
   /// Releases the addresses of a Service that no longer needs them, and retains them if their pool sets `retainFor`.
   mutating func releaseAndRetain(_ key: ServiceKey) {
-    let addresses = retainableAddresses(of: key)
-    allocator.release(key)
+    let isRetained = retainableAddresses(of: key) != nil
+    let claimed = allocator.release(key)?.addresses ?? []
+    let listed = records[key]?.listedAddresses.all ?? []
+    records[key]?.listedAddresses = ListedAddresses()
+    recordRelease(of: listed.filter { !claimed.contains($0) }, by: key)
+    if isRetained {
+      allocator.retain(Retention(service: key, addresses: claimed, deletionTime: releaseTime))
+    } else if !claimed.isEmpty {
+      allocator.recordRelease(of: claimed, by: key, at: releaseTime)
+    }
     allocator.setLingeringAddresses([], of: key)
     endDisplacement(of: key)
     pendingRequests[key] = nil
     records[key] = nil
-    guard let addresses else { return }
-    allocator.retain(Retention(service: key, addresses: addresses, deletionTime: timeSinceEpoch))
+  }
+
+  /// Records the release of the addresses that the Service's status may have listed, and no longer does. The addresses
+  /// of other load balancers are ignored.
+  mutating func recordRelease(of previous: [IPAddress], by key: ServiceKey) {
+    guard let record = records[key] else { return }
+    let released = previous.filter { address in
+      !record.listedAddresses.all.contains(address)
+        && (allocator.pool(of: address) != nil || record.formerAddresses.contains(address))
+    }
+    if !released.isEmpty { allocator.recordRelease(of: released, by: key, at: releaseTime) }
   }
 
   /// Retains the addresses that Services lost when a pool with `retainFor` was deleted. Backup and GitOps tools may
@@ -96,7 +141,7 @@ extension ServiceConvergence {
     for loss in lostClaims where before.retentionPeriod(of: loss.addresses) != nil {
       guard case .notInAnyPool = loss.cause else { continue }
       allocator.retain(
-        Retention(service: loss.service, addresses: loss.addresses, deletionTime: timeSinceEpoch))
+        Retention(service: loss.service, addresses: loss.addresses, deletionTime: releaseTime))
     }
   }
 
@@ -120,12 +165,26 @@ extension ServiceConvergence {
     return addresses
   }
 
-  private var timeSinceEpoch: Duration { .seconds(now?.seconds ?? 0) }
+  private static let epoch = Timestamp(seconds: 0)
+
+  /// The time to record for a release. A dry run has no clock, so its releases follow all known ones.
+  private var releaseTime: Duration {
+    now?.duration(since: Self.epoch) ?? allocator.latestReleaseTime + .microseconds(1)
+  }
 }
 
 extension RetainedAddresses {
+  /// Returns whether the ConfigMap may keep this entry although the controller has forgotten it. That saves a write
+  /// when a Service gets a released address. The next controller discards the entry when it adopts that Service.
+  package func mayOutlastItsRelease(at now: Timestamp) -> Bool {
+    retainedSince.map { isPreference && now.duration(since: $0) < Release.lifetime } ?? true
+  }
+
   /// The size in bytes, including the framing of a map entry in protobuf.
   fileprivate var storedSize: Int { key.utf8.count + value.utf8.count + 8 }
 
-  fileprivate var recency: (Int64, NamespacedName) { (retainedSince?.seconds ?? .max, service) }
+  /// Sorts the entries that are given up first before the others.
+  fileprivate var importance: (Int, Int64, NamespacedName) {
+    (isPreference ? 0 : 1, retainedSince?.microseconds ?? .max, service)
+  }
 }

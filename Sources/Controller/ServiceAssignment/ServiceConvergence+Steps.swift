@@ -78,11 +78,13 @@ extension ServiceConvergence {
     let pool = decidingPool(of: outcome, context)
     records[key]?.decidingPool = pool
     decision.events += newWarnings(for: context, outcome: outcome)
+    let listed = records[key]?.listedAddresses.all ?? []
     if records[key]?.listedAddresses.recordDecision(about: service, update: decision.update) == true
     {
       // Even a write that changes nothing settles the doubt: it fails with a conflict if the earlier write was applied.
       decision.update = decision.update ?? service
     }
+    recordRelease(of: listed, by: key)
     withholdListedAddresses(of: key)
     updateReplacement(after: outcome, context)
     if decision.update != nil {
@@ -195,7 +197,7 @@ extension ServiceConvergence {
       releaseAndRetain(context.key)
       return .released
     }
-    guard allocator.poolCount > 0 || mayBeMissingPools else {
+    guard allocator.poolCount > 0 || mayBeMissingPool(of: context.intent) else {
       releaseClaim(context.key)
       context.keepsStatus = waitForAnyPool(&context)
       return recordFailure(.noPools, &context)
@@ -235,7 +237,7 @@ extension ServiceConvergence {
         if let requested = intent.requestedPool, requested != assignment.pool {
           violation = .notInRequestedPool(current[0], owner: assignment.pool, requested: requested)
         }
-      case .failure(.notInAnyPool) where mayBeMissingPools:
+      case .failure(.notInAnyPool) where mayBeMissingPool(of: intent):
         releaseClaim(context.key)
         return .kept(current)
       case .failure(let error): violation = error
@@ -245,7 +247,8 @@ extension ServiceConvergence {
           context.keepsStatus = true
           pendingRequests[context.key] = nil
           let failure = ServiceDecision.Failure.addressExpiring(violation)
-          reportOnce(failure.details.event, "\(failure)", &context)
+          let details = failure.details(for: audience(of: context.key))
+          reportOnce(details.event, details.message, &context)
           return .failed(failure)
         }
         revoke(current, violation, &context)
@@ -268,7 +271,7 @@ extension ServiceConvergence {
     let request = intent.allocatorRequest(families, addresses: requested)
     guard !current.isEmpty else {
       return allocate(
-        request, initialRequest: applyingExternalIPs(of: context.service, to: request), &context)
+        request, initialRequest: initialRequest(of: context.service, request), &context)
     }
     return addMissingAddresses(request, isNew: false, &context)
   }
@@ -285,7 +288,7 @@ extension ServiceConvergence {
     context.events.append(
       ServiceEvent(
         .clearAssignment,
-        "current IP \(quoted(addresses)) not allowed, will attempt a new IP assignment: \(violation)"
+        "current IP \(quoted(addresses)) not allowed, will attempt a new IP assignment: \(message(for: violation, context))"
       ))
   }
 
@@ -341,8 +344,7 @@ extension ServiceConvergence {
 
   /// Allocates new addresses to the Service.
   ///
-  /// - Parameter first: The request to use for the initial allocation, if it differs from `request` because of
-  ///   `externalIPs`.
+  /// - Parameter first: The request to use for the initial allocation, if it differs from `request`.
   private mutating func allocate(
     _ request: ServiceRequest, initialRequest first: ServiceRequest? = nil,
     _ context: inout DecisionContext
@@ -398,7 +400,9 @@ extension ServiceConvergence {
       return recordAssignment(try allocator.addSecondFamily(request), isNew: true, &context)
     } catch {
       let outcome = recordAssignment(assignment, isNew: isNew, &context)
-      reportOnce(.additionalAssignFailed, "Failed to assign an additional IP: \(error)", &context)
+      reportOnce(
+        .additionalAssignFailed,
+        "Failed to assign an additional IP: \(message(for: error, context))", &context)
       pendingRequests[context.key] = request
       return outcome
     }
@@ -418,7 +422,7 @@ extension ServiceConvergence {
       let outcome = recordAssignment(extended, isNew: isNew || extended != assignment, &context)
       reportOnce(
         .additionalAssignFailed,
-        "Failed to assign \(count) IPs, assigned only \(extended.addresses.count): \(error)",
+        "Failed to assign \(count) IPs, assigned only \(extended.addresses.count): \(message(for: error, context))",
         &context)
       pendingRequests[context.key] = request
       return outcome
@@ -461,9 +465,14 @@ extension ServiceConvergence {
   private mutating func recordFailure(
     _ failure: ServiceDecision.Failure, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
+    let details = failure.details(for: audience(of: context.key))
     reportOnce(
-      failure.details.event, "Failed to allocate IP for \"\(context.key)\": \(failure)", &context)
+      details.event, "Failed to allocate IP for \"\(context.key)\": \(details.message)", &context)
     return .failed(failure)
+  }
+
+  private func message(for error: AllocationError, _ context: DecisionContext) -> String {
+    error.details(for: audience(of: context.key)).message
   }
 
   /// Records an event, unless it is identical to the last event reported for the Service.

@@ -52,11 +52,8 @@ extension ServiceConvergence {
     let withdrawn = records.values.map(\.creationOrder).sorted().map(\.key)
       .filter { withdrawsClaims && mayTakeRetainedAddresses($0) }
     for key in withdrawn { withdrawClaim(of: key) }
-    let missing = entries.filter { entry in
-      let key = ServiceKey(entry.service)
-      return allocator.assignment(of: key) == nil && allocator.retentions[key] == nil
-    }
-    restoreRetentions(missing)
+    restoreRetentions(
+      entries.filter { $0.isPreference || allocator.retentions[ServiceKey($0.service)] == nil })
     return withdrawn
   }
 }

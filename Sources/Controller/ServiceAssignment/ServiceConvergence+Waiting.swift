@@ -23,28 +23,11 @@ extension ServiceConvergence {
   mutating func waitForRestore(
     _ families: FamilyRequirement, _ context: inout DecisionContext
   ) -> ServiceDecision.Failure? {
-    let intent = context.intent
-    let pool = intent.annotations.allocatedFromPool
     guard let now, allocator.assignment(of: context.key) == nil, let record = records[context.key],
-      pool != nil || record.wasWithoutPools,
-      record.withoutPoolsSince != nil || context.statusView.addresses == .none,
-      !intent.previousAddresses.isEmpty
+      let failure = context.intent.previousAddresses.isEmpty
+        ? reasonToWait(forRecreated: context, families)
+        : reasonToWait(forRestored: context, families, record)
     else { return nil }
-    let isRestored = context.statusView.addresses == .none
-    if isRestored, record.waitingSince == nil { lastRestoreActivity = now }
-    guard intent.requestedAddresses == .success([]) else { return nil }
-    let failure: ServiceDecision.Failure
-    if pool.flatMap({ configuration.pool(named: $0) }) == nil, intent.requestedPool == nil,
-      intent.previousAddresses.allSatisfy({ allocator.pool(of: $0) == nil })
-    {
-      failure = pool.map { .waitingForPool($0) } ?? .waitingForRestore
-    } else if isRestored, intent.externalAddresses.isEmpty,
-      allocator.preferredAddressesFit(for: intent.allocatorRequest(families)) != .complete
-    {
-      failure = .waitingForRestore
-    } else {
-      return nil
-    }
     let since = record.waitingSince ?? now
     records[context.key]?.waitingSince = since
     let remaining = min(
@@ -53,6 +36,41 @@ extension ServiceConvergence {
     guard remaining > .zero else { return nil }
     context.retryAfter = remaining
     return failure
+  }
+
+  /// Handles a Service without the `last-addresses` annotation. The record of releases protects the previous addresses
+  /// of other Services, so only a missing pool is a reason to wait.
+  private func reasonToWait(forRecreated context: DecisionContext, _ families: FamilyRequirement)
+    -> ServiceDecision.Failure?
+  {
+    let intent = context.intent
+    let previous = allocator.previousAddresses(for: intent.allocatorRequest(families))
+    guard !previous.isEmpty, previous.allSatisfy({ allocator.pool(of: $0) == nil }),
+      context.statusView.addresses == .none, intent.requestedAddresses == .success([]),
+      intent.requestedPool == nil
+    else { return nil }
+    return .waitingForRestore
+  }
+
+  private mutating func reasonToWait(
+    forRestored context: DecisionContext, _ families: FamilyRequirement, _ record: Record
+  ) -> ServiceDecision.Failure? {
+    let intent = context.intent
+    let pool = intent.annotations.allocatedFromPool
+    let isRestored = context.statusView.addresses == .none
+    guard pool != nil || record.wasWithoutPools, record.withoutPoolsSince != nil || isRestored
+    else { return nil }
+    if isRestored, record.waitingSince == nil { lastRestoreActivity = now }
+    guard intent.requestedAddresses == .success([]) else { return nil }
+    if pool.flatMap({ configuration.pool(named: $0) }) == nil, intent.requestedPool == nil,
+      intent.previousAddresses.allSatisfy({ allocator.pool(of: $0) == nil })
+    {
+      return pool.map { .waitingForPool($0) } ?? .waitingForRestore
+    }
+    guard isRestored, intent.externalAddresses.isEmpty,
+      allocator.preferredAddressesFit(for: intent.allocatorRequest(families)) != .complete
+    else { return nil }
+    return .waitingForRestore
   }
 
   /// Returns whether a Service keeps addresses that violate a rule, because the configuration has changed recently.
@@ -124,7 +142,8 @@ extension ServiceConvergence {
     case .unknownPool, .quarantined, .onlyReservedLeft, .retained, .lingering, .setAside,
       .usedExternally, .familyMismatch, .poolMissingFamilies, .poolExhausted, .held,
       .noEligiblePool,
-      .noPoolWithFamilies, .noPoolWithBothFamilies, .exhausted, .nothingToExtend:
+      .noPoolWithFamilies, .noPoolWithBothFamilies, .exhausted, .nothingToExtend,
+      .misspelledRequest:
       return false
     }
   }

@@ -2,7 +2,6 @@ package import ClusterConfiguration
 import CompactCollections
 package import IPAllocation
 package import KubernetesAPI
-import LegacyConfiguration
 package import NetworkAddresses
 
 /// Decides which addresses each Service gets, one Service at a time. The Service status is the source of truth:
@@ -22,12 +21,12 @@ package import NetworkAddresses
 /// that a Service gives up becomes available to other Services only when the decision is confirmed.
 package struct ServiceConvergence: Sendable {
   /// The load balancer class to handle, or empty to handle Services without a class.
-  private let loadBalancerClass: String
+  let loadBalancerClass: String
   package internal(set) var allocator = Allocator()
   /// Whether a configuration has been applied. No decisions are made until then.
   package private(set) var isConfigured = false
-  /// Whether pools may be missing because of configuration errors. If so, Services keep addresses that no pool covers.
-  package private(set) var mayBeMissingPools = false
+  /// Whether events may name the Services of other namespaces. Only a dry run for a command may set this.
+  package var namesAllServices = false
   var records: CompactDictionary<ServiceKey, Record> = [:]
   /// The requests of Services that are waiting for an address or for additional addresses.
   var pendingRequests: [ServiceKey: ServiceRequest] = [:]
@@ -37,7 +36,10 @@ package struct ServiceConvergence: Sendable {
   /// The Services of each namespace for which no room could be made among the replacements, since the last configuration.
   var futileRequests: [String: Set<ServiceKey>] = [:]
   private var lastRetryGeneration: UInt64 = 0
-  private(set) var configuration = ValidatedConfiguration()
+  private(set) var assessment = ConfigurationAssessment()
+  var configuration: ValidatedConfiguration { assessment.configuration }
+  /// Whether pools may be missing because of configuration errors.
+  package var mayBeMissingPools: Bool { assessment.mayBeMissingAddresses }
   /// The current time, which the caller sets before each call. If `nil`, as in a dry run, nothing expires and no
   /// Service waits for a missing pool or gets a grace period.
   package var now: Timestamp?
@@ -121,14 +123,13 @@ package struct ServiceConvergence: Sendable {
   package mutating func configure(_ assessment: ConfigurationAssessment) -> [Allocator.LostClaim] {
     if !isConfigured { restoreRetentions(assessment.retainedAddresses) }
     isConfigured = true
-    mayBeMissingPools = assessment.mayBeMissingAddresses
     if assessment.configuration.pools.contains(where: { configuration.pool(named: $0.name) == nil })
     {
       lastRestoreActivity = now
     }
     let oldPools = configuration.pools.map(\.allocationPool)
     let newPools = assessment.configuration.pools.map(\.allocationPool)
-    configuration = assessment.configuration
+    self.assessment = assessment
     _ = setOccupiedAddresses(assessment.occupiedAddresses)
     let before = allocator
     let lostClaims = allocator.setPools(newPools)
@@ -308,10 +309,12 @@ package struct ServiceConvergence: Sendable {
     record.reportedWarnings = record.pendingWarnings
     if isComplete { record.hasReportedWriteFailure = false }
     record.revokedAddresses = []
+    let previous = record.listedAddresses.all
     record.listedAddresses.confirmWrite()
     let listed = record.listedAddresses.all
-    record.formerAddresses.removeAll { !listed.contains($0) }
     records[key] = record
+    recordRelease(of: previous, by: key)
+    records[key]?.formerAddresses.removeAll { !listed.contains($0) }
     withholdListedAddresses(of: key)
     allocator.clearDisplacedRetentions(for: key)
   }
@@ -366,82 +369,4 @@ package struct ServiceConvergence: Sendable {
     lastRetryGeneration = allocator.availabilityGeneration
     return allocated
   }
-
-  // MARK: Queries
-
-  /// Returns whether this controller handles the Service's load balancer class.
-  package func isManaged(_ service: Service) -> Bool { service.hasClass(loadBalancerClass) }
-
-  /// Returns the Service's allocator request, or `nil` if its families or requested addresses are invalid.
-  package func request(of service: Service) -> ServiceRequest? {
-    let intent = intent(of: service)
-    guard let families = try? intent.families.get(),
-      let addresses = try? intent.requestedAddresses.get()
-    else { return nil }
-    return applyingExternalIPs(
-      of: service, to: intent.allocatorRequest(families, addresses: addresses))
-  }
-
-  /// Returns a Service's address requirements, with the requested pool name resolved.
-  ///
-  /// If a ConfigMap pool's name is not a valid object name, it resolves to the converted name. The name of a replaced
-  /// pool resolves to the replacement that contains the Service's addresses, or to all replacements once the pool is gone.
-  func intent(of service: Service) -> ServiceIntent {
-    var intent = ServiceIntent(service)
-    guard let name = intent.requestedPool else { return intent }
-    let holder = successor(of: name, holdingAddressesOf: service, intent)
-    guard configuration.pool(named: name) == nil else {
-      intent.requestedPool = holder ?? name
-      return intent
-    }
-    let successors = configuration.pools.filter { $0.inheritedNames.contains(name) }.map(\.name)
-    let converted = LegacyDocument.objectName(name).flatMap { configuration.pool(named: $0)?.name }
-    let pool = holder ?? successors.first ?? converted ?? name
-    intent.requestedPool = pool
-    intent.alternativePools = successors.filter { $0 != pool }
-    return intent
-  }
-
-  /// Returns the pool that has taken over a Service's requested, current or previous addresses from the named pool.
-  private func successor(
-    of name: String, holdingAddressesOf service: Service, _ intent: ServiceIntent
-  ) -> String? {
-    let requested = (try? intent.requestedAddresses.get()) ?? []
-    let current = service.ingressIPs.compactMap { IPAddress($0) }
-    let claimed = allocator.assignment(of: ServiceKey(service.namespacedName))?.addresses ?? []
-    let held = (requested + current + claimed).first
-    guard let address = held ?? intent.previousAddresses.first,
-      let pool = configuration.pool(containing: address), pool.formerNames.contains(name)
-    else { return nil }
-    guard held == nil, let families = try? intent.families.get() else { return pool.name }
-    var request = intent.allocatorRequest(families)
-    request.requestedPool = pool.name
-    return allocator.preferredAddressesFit(for: request) == .unavailable ? nil : pool.name
-  }
-
-  package func statusView(of service: Service) -> ServiceStatusView {
-    statusView(of: service, intent: ServiceIntent(service))
-  }
-
-  func statusView(of service: Service, intent: ServiceIntent) -> ServiceStatusView {
-    let key = ServiceKey(service.namespacedName)
-    let held = allocator.assignment(of: key)?.addresses ?? []
-    let former = records[key]?.formerAddresses ?? []
-    return ServiceStatusView(
-      service, intent,
-      isKnown: { held.contains($0) || former.contains($0) || allocator.pool(of: $0) != nil },
-      mayBeMissingPools: mayBeMissingPools)
-  }
-
-  func creationOrder(of service: Service) -> CreationOrder {
-    CreationOrder(
-      hasChangedSharing: ServiceStatusView.hasChangedSharing(service),
-      creationTime: service.metadata.creationTimestamp?.microseconds ?? .max,
-      key: ServiceKey(service.namespacedName))
-  }
-}
-
-extension Service {
-  /// Returns whether the Service has this load balancer class. An empty name matches Services without a class.
-  package func hasClass(_ name: String) -> Bool { (spec?.loadBalancerClass ?? "") == name }
 }

@@ -105,8 +105,12 @@ package struct ServiceEvent: Sendable, Hashable {
 }
 
 extension ServiceDecision.Failure: CustomStringConvertible {
-  /// The event reason, the machine-readable reason and the human-readable message.
-  package var details: (event: ServiceEvent.Reason, reason: PendingReason, message: String) {
+  package typealias Details = (event: ServiceEvent.Reason, reason: PendingReason, message: String)
+
+  /// The event reason, the machine-readable reason and the human-readable message for logs and `explain`.
+  package var details: Details { details(for: .administrator) }
+
+  func details(for audience: Audience) -> Details {
     switch self {
     case .noPools: (.allocationFailed, .noPool, "no address pools are configured")
     case .waitingForPool(let name):
@@ -122,7 +126,7 @@ extension ServiceDecision.Failure: CustomStringConvertible {
     case .addressExpiring(let error):
       (
         .addressExpiring, error.details.reason,
-        "\(error); the Service loses the address in \(ValidatedConfiguration.gracePeriod.components.seconds) seconds unless the configuration allows it again"
+        "\(error.details(for: audience).message); the Service loses the address in \(ValidatedConfiguration.gracePeriod.components.seconds) seconds unless the configuration allows it again"
       )
     case .families(let error):
       (
@@ -130,7 +134,8 @@ extension ServiceDecision.Failure: CustomStringConvertible {
         "\(error)"
       )
     case .request(let error): (.loadBalancerFailed, .invalidRequest, "\(error)")
-    case .allocation(let error): (.allocationFailed, error.details.reason, error.details.message)
+    case .allocation(let error):
+      (.allocationFailed, error.details.reason, error.details(for: audience).message)
     case .internalError:
       (
         .internalError, .controllerUnresponsive,

@@ -136,7 +136,7 @@ package struct ServiceIntent: Sendable, Hashable {
       default: first.family
       }
     return spec.ipFamilyPolicy == .preferDualStack
-      ? .preferDual(first: primary) : .requireDual(first: primary)
+      ? .preferDual(first: primary) : .requireDual
   }
 
   private static func requestedAddresses(

@@ -146,11 +146,13 @@ extension LabScenario {
       || entry.kind == CustomResourceDefinitions.resource.kind
   }
 
-  /// Returns whether the object belongs to the user's echo application or pool. Uninstalling leaves these in place.
+  /// Returns whether the object belongs to the user's echo application or pool, or records their addresses. Uninstalling
+  /// leaves these in place.
   private func belongsToUser(_ entry: ObjectSnapshot.Entry) -> Bool {
     entry.name.namespace == ScenarioObjects.namespace
       || entry.name == NamespacedName(name: ScenarioObjects.namespace)
       || entry.kind == AddressPool.resource.kind || entry.name.name == RoutedObjects.name
+      || entry.name.name == IPAddressPool.retentionConfigMapName
   }
 
   /// Returns the names of the running controller and speaker processes. The webhook server also uses the controller

@@ -15,7 +15,7 @@ import signal
 import yaml
 
 from guarantees.proxy import Proxy
-from harness import NAMESPACE
+from harness import ADDRESS_RECORD, NAMESPACE
 from harness.api import API_ERRORS, LOAD_BALANCER_SPEC, condition, ingress_addresses, metallb_object, new_object
 from harness.commands import CommandError, run
 from harness.control_plane import container_command
@@ -145,7 +145,7 @@ class SettledCluster:
             return wait_until(check, description, interval=0.3, tolerating=API_ERRORS)
 
         def retention():
-            return api.get("ConfigMap", "metallb-retained-addresses", NAMESPACE).get("data", {}).get("default.deleted", "")
+            return api.get("ConfigMap", ADDRESS_RECORD, NAMESPACE).get("data", {}).get("default.deleted", "")
 
         for component, (kind, name) in WORKLOADS.items():
             self._workloads[component] = expect(lambda: self.plane.mark_rolled_out(kind, name), f"{kind} {name} exists")

@@ -10,13 +10,14 @@ import random
 import signal
 import threading
 import time
+from itertools import permutations
 
 import pytest
 import yaml
 
 from guarantees import history
 from guarantees.proxy import Proxy, Rule
-from harness import NAMESPACE, installers
+from harness import ADDRESS_RECORD, NAMESPACE, installers
 from harness.api import API_ERRORS, LOAD_BALANCER_SPEC, NotFoundError, ingress_addresses, metallb_object, new_object
 from harness.commands import run
 from harness.control_plane import gossip_environment
@@ -31,6 +32,7 @@ pytestmark = [
     pytest.mark.control_plane(lan="198.51.100.1/24", arguments=["--storage-media-type=application/json"]),
 ]
 
+FAMILIES = ["IPv4", "IPv6"]
 FAULTS = ["reject", "deny", "slow", "lose", "freeze", "kill", "pause", "restart", "restore"]
 CONTROLLERS = ["controller-1", "controller-2"]
 SPEAKERS = ["speaker-1", "speaker-2", "speaker-3"]
@@ -39,6 +41,8 @@ BUSY = [f"busy{number}" for number in range(16)]
 QUIET = [f"quiet{number}" for number in range(14)]
 # These are created after the faults, so only components that still make progress can serve them.
 CANARIES = [f"canary{number}" for number in range(6)]
+# The Services of each pair share both addresses, and list their IP families in opposite order.
+PAIRS = {f"pair{number}-{first.lower()}": [first, second] for number in range(6) for first, second in permutations(FAMILIES)}
 # A patch that changes the type and keeps the ports.
 TO_LOAD_BALANCER = {key: value for key, value in LOAD_BALANCER_SPEC.items() if key != "ports"}
 OPERATIONS_PER_SECOND = 15
@@ -73,8 +77,13 @@ class Workload:
         self.has_spare_pool = True
         self.apply_pools()
         self.set_pool("canaries", [4], autoAssign=False)
+        self.set_pool("roomy", [5, 6], autoAssign=False)
         for name in QUIET + BUSY:
             self.create_random_service(name)
+        for name, families in PAIRS.items():
+            annotations = {history.POOL: "roomy", history.SHARING_KEY: name.split("-")[0]}
+            port = 80 + FAMILIES.index(families[0])
+            self.create_service(name, annotations, port, ipFamilyPolicy="RequireDualStack", ipFamilies=families)
 
     def set_pool(self, name, blocks, **spec):
         """Creates or updates a pool, or deletes it if it has no blocks. A block has eight addresses of each family."""
@@ -164,7 +173,7 @@ class Cluster:
             plane.network.connect(name, f"{address}/24", f"2001:db8::{number}/64")
             plane.create_node(f"node-{number}", address)
             plane.create_pod(name, f"node-{number}", address)
-        for name in BUSY + QUIET + CANARIES:
+        for name in *BUSY, *QUIET, *CANARIES, *PAIRS:
             plane.create_endpoint(name, "10.64.0.1")
         self.api.apply(metallb_object("L2Advertisement", "all"))
 
@@ -238,11 +247,10 @@ class Cluster:
         pools = {pool["metadata"]["name"]: pool for pool in self.api.list("IPAddressPool")}
         yield from history.unsettled_services(services, {name: history.Pool(pool) for name, pool in pools.items()})
         assigned = {address for service in services for address in service.addresses if address.version == 4}
-        for address, nodes in arp_responders([f"198.51.100.{host}" for host in range(64, 104)], self.plane.address, 0.5).items():
-            # As in upstream, a Service's first address elects its node. See "Limitations" in docs/reference/differences.md.
-            elections = {service.addresses[0] for service in services if history.parse(address) in service.addresses}
-            if len(nodes) > len(elections) or (elections and not nodes):
-                yield f"{len(nodes)} nodes announce {address}, whose Services have {len(elections)} first addresses"
+        for address, nodes in arp_responders([f"198.51.100.{host}" for host in range(64, 120)], self.plane.address, 0.5).items():
+            expected = int(history.parse(address) in assigned)
+            if len(nodes) != expected:
+                yield f"{len(nodes)} nodes instead of {expected} announce {address}"
         reported = {item.get("status", {}).get("serviceName") for item in self.api.list("ServiceL2Status")}
         for name in {*CANARIES, *(service.name for service in services if service.addresses)} - reported:
             yield f"{name} has no ServiceL2Status"
@@ -276,6 +284,32 @@ def disturb(cluster, workload, generator, kinds, operations_per_fault):
             fault.result()
     # A restore of etcd can have left the pools in the middle of a change.
     workload.apply_pools()
+
+
+def recreate_services(cluster, workload, generator):
+    """Checks that no Service gets another's recent address while the pool has a never-used one, even after a crash."""
+    api = cluster.api
+    names = [f"recreated{number}" for number in range(4)]
+
+    def create(name):
+        workload.create_service(name, {history.POOL: "roomy"}, ipFamilyPolicy="RequireDualStack")
+        return wait_until(lambda: ingress_addresses(api.get("Service", name)), f"{name} has addresses", CONVERGENCE_SECONDS)
+
+    def assert_unused(addresses):
+        assert not set(addresses) & {address for previous in before.values() for address in previous}
+
+    def is_recorded():
+        return {f"default.{name}" for name in names} <= api.get("ConfigMap", ADDRESS_RECORD, NAMESPACE).get("data", {}).keys()
+
+    before = {name: create(name) for name in names}
+    for name in names:
+        api.delete("Service", name)
+    assert_unused(create("newcomer0"))
+    wait_until(is_recorded, "the releases are recorded", CONVERGENCE_SECONDS, tolerating=API_ERRORS)
+    for name in CONTROLLERS:
+        cluster.kill(name)
+    assert_unused(create("newcomer1"))
+    assert {name: create(name) for name in generator.sample(names, len(names))} == before
 
 
 def back_up_and_restore(plane, workload, generator):
@@ -337,6 +371,7 @@ def test_guarantees_hold_under_random_operations_and_faults(
         wait_for_convergence(cluster, workload, CONVERGENCE_SECONDS)
         disturb(cluster, workload, generator, kinds, operations_per_fault)
         wait_for_convergence(cluster, workload, RESTORE_CONVERGENCE_SECONDS if "restore" in kinds else CONVERGENCE_SECONDS)
+        recreate_services(cluster, workload, generator)
         back_up_and_restore(control_plane, workload, generator)
     cluster.supervise()
 

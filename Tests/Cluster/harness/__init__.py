@@ -5,6 +5,8 @@ import pathlib
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 NAMESPACE = "metallb-system"
+# The ConfigMap in which the controller records released addresses. Like the pools, it outlasts the MetalLB resource.
+ADDRESS_RECORD = "metallb-retained-addresses"
 
 
 def _path(variable, default=None):

@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from harness import NAMESPACE, ROOT, UPSTREAM
+from harness import ADDRESS_RECORD, NAMESPACE, ROOT, UPSTREAM
 from harness.aliases import JSONObject
 from harness.api import API_ERRORS, condition, metallb_object
 from harness.cli import CLI
@@ -78,6 +78,7 @@ def reset(lab: Lab, keeps_operator: bool) -> None:
         for kind in "DaemonSet", "ServiceL2Status", "ServiceBGPStatus":
             wait_until(lambda: not api.list(kind, NAMESPACE), f"no {kind} remains")
         wait_until(lambda: not api.list("Pod", NAMESPACE, "component in (speaker, controller)"), "the workloads are gone")
+        api.delete("ConfigMap", ADDRESS_RECORD, NAMESPACE)
         # A fault of the previous test can have stopped the operator or the webhook server.
         wait_until(
             lambda: all(item["status"].get("readyReplicas") for item in api.list("Deployment", NAMESPACE)), "the operator runs"

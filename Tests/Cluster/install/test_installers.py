@@ -6,8 +6,8 @@ import signal
 
 import pytest
 
-from harness import NAMESPACE, ROOT, guide, installers
-from harness.api import API_ERRORS, metallb_object, new_object
+from harness import ADDRESS_RECORD, NAMESPACE, ROOT, guide, installers
+from harness.api import API_ERRORS, LOAD_BALANCER_SPEC, metallb_object, new_object
 from harness.commands import attempt, run
 from harness.installation import operator_manifest
 from harness.installers import CHART, OPERATOR, Helm, Manifest, environment, objects, pod_spec, report_condition, run_jobs
@@ -169,7 +169,11 @@ def test_guide_restores_edited_and_deleted_resources_from_a_backup(api, tmp_path
     api.apply(*CONFIGURATION)
     report_condition(api, "Upgradeable")
     before = specs()
-    run(guide.commands("docs/installation/upgrade.md", "Before you begin"), cwd=tmp_path)
+    ingress = [{"hostname": "example.com"}, {"ip": "192.0.2.1"}, {"ip": "2001:db8::1"}]
+    with api.applied(*(new_object("v1", "Service", name, spec=LOAD_BALANCER_SPEC) for name in ("dns", "pending", "web"))):
+        for name, entries in ("dns", ingress), ("web", [{"ip": "192.0.2.2"}]):
+            api.patch("Service", name, status={"loadBalancer": {"ingress": entries}})
+        run(guide.commands("docs/installation/upgrade.md", "Before you begin"), cwd=tmp_path)
 
     api.patch("IPAddressPool", "pool", spec=EDITED_POOL["spec"])
     run(restore, cwd=tmp_path)
@@ -180,6 +184,8 @@ def test_guide_restores_edited_and_deleted_resources_from_a_backup(api, tmp_path
     assert not specs()
     run(restore, cwd=tmp_path)
     assert specs() == before
+    addresses = api.get("ConfigMap", ADDRESS_RECORD, NAMESPACE)["data"]
+    assert addresses == {"default.dns": "192.0.2.1,2001:db8::1", "default.web": "192.0.2.2"}
 
 
 def test_status_reports_the_damage_of_a_second_installation_and_the_guide_repairs_it(api):

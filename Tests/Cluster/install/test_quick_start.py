@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from harness import IMAGE_ARCHIVE, NAMESPACE, ROOT, guide
+from harness import ADDRESS_RECORD, IMAGE_ARCHIVE, NAMESPACE, ROOT, guide
 from harness.commands import run
 from harness.installation import EXAMPLE_RANGE, Installation
 from harness.openshift import ASSIGNED_UID, REQUIRED_SCC, simulated_openshift
@@ -34,8 +34,8 @@ def test_the_readme_installs_metallb_exposes_a_service_and_leaves_nothing_behind
     install_operator, create_resource, wait = install.partition("kubectl apply -f samples/metallb.yaml")
     run(install_operator)
     wait_until(lambda: lab.api.list("Lease", NAMESPACE), "the operator is the leader")
-    # The operator creates this ConfigMap for its webhook server.
-    original = object_names() | {"configmap/metallb-tls-config"}
+    # The operator creates the first ConfigMap for its webhook server.
+    original = object_names() | {"configmap/metallb-tls-config", f"configmap/{ADDRESS_RECORD}"}
     run(create_resource + wait)
     speakers = lab.node_processes("speaker")
     assert len(speakers) == len(lab.nodes)

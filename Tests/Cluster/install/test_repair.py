@@ -6,7 +6,7 @@ import re
 import pytest
 import yaml
 
-from harness import NAMESPACE
+from harness import ADDRESS_RECORD, NAMESPACE
 from harness.api import API_ERRORS, condition
 from harness.commands import run
 from harness.faults import EXCLUSION_LABEL
@@ -90,7 +90,7 @@ def test_every_other_object_is_restored_without_help(lab, installation):
     api = lab.api
     address = installation.serve_samples()
     kinds = [*NAMESPACED_KINDS, "ConfigMap", "Lease", "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"]
-    keys = objects(api, kinds).keys() - manifest_objects()
+    keys = objects(api, kinds).keys() - manifest_objects() - {f"ConfigMap/{ADDRESS_RECORD}"}
     assert {"DaemonSet/speaker", "Secret/metallb-memberlist"} < keys
     for key in sorted(keys):
         kind, name = key.split("/")

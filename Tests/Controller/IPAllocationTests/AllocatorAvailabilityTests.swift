@@ -31,7 +31,7 @@ import Testing
     _ = try allocator.allocate(request("four"))
     _ = try allocator.allocate(request("six", .single(.ipv6)))
     allocator.release(request("six").service)
-    let assigned = try allocator.allocateStrings(request("both", .requireDual(first: .ipv4)))
+    let assigned = try allocator.allocateStrings(request("both", .requireDual))
     #expect(assigned == ["10.0.1.1", "fd01::1"])
   }
 

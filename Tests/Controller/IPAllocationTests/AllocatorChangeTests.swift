@@ -10,9 +10,9 @@ import Testing
     try allocator.assign(request("gone"), to: addresses("10.0.0.3"))
     try allocator.assign(request("moved"), to: addresses("10.0.1.1"))
     try allocator.assign(
-      request("half", .requireDual(first: .ipv4)), to: addresses("10.0.1.2", "2001:db8::1"))
+      request("half", .requireDual), to: addresses("10.0.1.2", "2001:db8::1"))
     try allocator.assign(
-      request("split", .requireDual(first: .ipv4)), to: addresses("10.0.1.3", "2001:db8::2"))
+      request("split", .requireDual), to: addresses("10.0.1.3", "2001:db8::2"))
     let lost = allocator.setPools([
       pool("a", "10.0.0.0/31"), pool("c", "10.0.1.0/30"), pool("d", "2001:db8::2-2001:db8::3"),
     ])
@@ -70,7 +70,7 @@ import Testing
   @Test func `Adopts existing addresses and preserves their order`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30", "2001:db8::/126"))
     let existing = addresses("2001:db8::1", "10.0.0.1")
-    let assignment = try allocator.assign(request("s", .requireDual(first: .ipv4)), to: existing)
+    let assignment = try allocator.assign(request("s", .requireDual), to: existing)
     #expect(assignment == Allocator.Assignment(pool: "a", addresses: existing))
     #expect(allocator.pool(of: existing[0]) == "a")
     #expect(allocator.services(on: existing[1]) == [request("s").service])

@@ -74,7 +74,9 @@ private struct Model {
         failedRequests[request.service] = (request, allocator.availabilityGeneration)
       }
       if hasNoAddresses { try #require(possible == (expected != nil)) }
-      if hasNoAddresses, request.requestedAddresses.isEmpty { try #require(offer == expected) }
+      if hasNoAddresses, request.requestedAddresses.isEmpty {
+        try #require(offer.map(Set.init) == expected.map(Set.init))
+      }
     }
     try checkInvariants()
   }
@@ -82,7 +84,7 @@ private struct Model {
   /// Returns the best addresses among the pool evaluations. Pinned pools rank first, then dual-stack results before
   /// single-stack results. Ties are broken by evaluation order.
   private func bestAddresses(for request: ServiceRequest) -> [IPAddress]? {
-    let acceptableFamilies = [request.families.families] + request.families.families.map { [$0] }
+    let acceptableFamilies = reference.familyChoices(for: request)
     typealias Offer = (group: Int, rank: Int, addresses: [IPAddress])
     let offers = allocator.evaluatePools(for: request).compactMap { evaluation -> Offer? in
       guard case .available(let addresses) = evaluation.outcome else { return nil }
@@ -134,7 +136,7 @@ private struct Model {
     let families: FamilyRequirement =
       switch randomInt(in: 0...3) {
       case 0: .preferDual(first: first)
-      case 1: .requireDual(first: first)
+      case 1: .requireDual
       default: .single(first)
       }
     let ports = (0..<randomInt(in: 1...2)).map { _ in

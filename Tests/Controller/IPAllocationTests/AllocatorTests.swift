@@ -110,17 +110,17 @@ extension Allocator {
     #expect(try allocator.allocateStrings(request("s2", addresses: ["10.0.0.3"])) == ["10.0.0.3"])
   }
 
-  @Test func `Allocates both families from one pool in the requested order`() throws {
+  @Test func `Allocates both families from one pool, IPv4 first`() throws {
     var allocator = Allocator(
       pool("a4", "10.0.0.0/30"), pool("b6", "2001:db8::/126"),
       pool("c46", "10.0.1.0/30", "2001:db8::1:0/126"))
     #expect(
-      try allocator.allocateStrings(request("s1", .requireDual(first: .ipv4))) == [
+      try allocator.allocateStrings(request("s1", .requireDual)) == [
         "10.0.1.0", "2001:db8::1:0",
       ])
     #expect(
       try allocator.allocateStrings(request("s2", .preferDual(first: .ipv6))) == [
-        "2001:db8::1:1", "10.0.1.1",
+        "10.0.1.1", "2001:db8::1:1",
       ])
   }
 
@@ -130,7 +130,7 @@ extension Allocator {
       try allocator.allocateStrings(request("s1", .preferDual(first: .ipv6))) == ["2001:db8::"])
     #expect(try allocator.allocateStrings(request("s2", .preferDual(first: .ipv6))) == ["10.0.0.0"])
     #expect(throws: AllocationError.noPoolWithBothFamilies) {
-      try allocator.allocateStrings(request("s3", .requireDual(first: .ipv4)))
+      try allocator.allocateStrings(request("s3", .requireDual))
     }
   }
 
@@ -139,7 +139,7 @@ extension Allocator {
       pool("general", "10.0.0.0/30", "2001:db8::/126"),
       pool("pinned", "10.0.1.0/30", allocation: ServiceAllocation()))
     #expect(try allocator.allocateStrings(request("s1", .preferDual(first: .ipv4))) == ["10.0.1.0"])
-    #expect(try allocator.allocate(request("s2", .requireDual(first: .ipv4))).pool == "general")
+    #expect(try allocator.allocate(request("s2", .requireDual)).pool == "general")
   }
 
   @Test func `Reports which family no pool offers`() {
@@ -148,7 +148,7 @@ extension Allocator {
       try allocator.allocate(request("s", .single(.ipv6)))
     }
     #expect(throws: AllocationError.noPoolWithFamilies([.ipv6])) {
-      try allocator.allocate(request("s", .requireDual(first: .ipv4)))
+      try allocator.allocate(request("s", .requireDual))
     }
     var none = Allocator()
     #expect(throws: AllocationError.noEligiblePool) { try none.allocate(request("s")) }
@@ -161,8 +161,8 @@ extension Allocator {
       pool("a", "10.0.0.0/30", "2001:db8::/126"), pool("b", "10.0.1.0/30", "2001:db8::1:0/126"))
     #expect(
       try allocator.allocateStrings(
-        request("s1", .requireDual(first: .ipv6), addresses: ["10.0.0.2", "2001:db8::2"]))
-        == ["2001:db8::2", "10.0.0.2"])
+        request("s1", .requireDual, addresses: ["10.0.0.2", "2001:db8::2"]))
+        == ["10.0.0.2", "2001:db8::2"])
     let outside = addresses("10.9.9.9")[0]
     #expect(throws: AllocationError.notInAnyPool(outside)) {
       try allocator.allocateStrings(request("s2", addresses: ["10.9.9.9"]))
@@ -170,7 +170,7 @@ extension Allocator {
     let pair = addresses("10.0.0.1", "2001:db8::1:1")
     #expect(throws: AllocationError.differentPools(pair[0], pool: "a", pair[1], otherPool: "b")) {
       try allocator.allocateStrings(
-        request("s2", .requireDual(first: .ipv4), addresses: ["10.0.0.1", "2001:db8::1:1"]))
+        request("s2", .requireDual, addresses: ["10.0.0.1", "2001:db8::1:1"]))
     }
     #expect(throws: AllocationError.familyMismatch(addresses: [pair[0]], expected: [.ipv4, .ipv6]))
     {
@@ -201,7 +201,7 @@ extension Allocator {
       try allocator.allocateStrings(request("s", .single(.ipv6), pool: "a"))
     }
     #expect(throws: AllocationError.poolMissingFamilies(pool: "a", [.ipv6])) {
-      try allocator.allocateStrings(request("s", .requireDual(first: .ipv4), pool: "a"))
+      try allocator.allocateStrings(request("s", .requireDual, pool: "a"))
     }
     #expect(
       try allocator.allocateStrings(request("s1", .preferDual(first: .ipv6), pool: "a")) == [

@@ -38,19 +38,47 @@ struct ReferenceAllocator {
   }
 
   private func firstAssignableAddresses(
-    for request: ServiceRequest, in pool: Pool, families: [AddressFamily]
+    for request: ServiceRequest, in pool: Pool, families: [AddressFamily],
+    after held: [IPAddress] = []
   ) -> [IPAddress]? {
-    let found = families.compactMap { family in
-      addresses(of: pool, family).first { canAssign(request, $0) }
+    var found: [IPAddress] = []
+    for family in families {
+      let all = addresses(of: pool, family)
+      let harmless = all.first { address in
+        canAssign(request, address)
+          && holders(of: address).allSatisfy {
+            $0.request.service.namespace == request.service.namespace
+              && $0.addresses.first == (held + found + [address]).first
+          }
+      }
+      let address =
+        harmless ?? (request.sharing == nil ? nil : all.first { canAssign(request, $0) })
+      guard let address else { return nil }
+      found.append(address)
     }
-    return found.count == families.count ? found : nil
+    return found
   }
 
-  private func familyChoices(for request: ServiceRequest) -> [[AddressFamily]] {
+  private func holders(of address: IPAddress) -> [Claim] {
+    claims.values.filter { $0.addresses.contains(address) }
+  }
+
+  /// Returns a pair in the order of its sharers, or else in the previous order, or else with IPv4 first.
+  private func ordered(_ chosen: [IPAddress], previous: [IPAddress]) -> [IPAddress] {
+    let shared = chosen.first { address in
+      let holders = holders(of: address)
+      return !holders.isEmpty && holders.allSatisfy { $0.addresses.first == address }
+    }
+    let kept = previous.contains(where: chosen.contains) ? previous.first : nil
+    let family = (shared ?? kept)?.family ?? .ipv4
+    return chosen.filter { $0.family == family } + chosen.filter { $0.family != family }
+  }
+
+  func familyChoices(for request: ServiceRequest) -> [[AddressFamily]] {
     switch request.families {
     case .single(let family): [[family]]
     case .requireDual: [request.families.families]
-    case .preferDual: [request.families.families] + request.families.families.map { [$0] }
+    case .preferDual(let first): [[.ipv4, .ipv6], [first], [first == .ipv4 ? .ipv6 : .ipv4]]
     }
   }
 
@@ -102,7 +130,7 @@ struct ReferenceAllocator {
     let previous = claims.removeValue(forKey: request.service)
     if let chosen = chooseAddresses(for: request),
       request.requestedPool == nil || containingPool(of: chosen[0])?.name == request.requestedPool,
-      let assigned = assign(request, to: chosen)
+      let assigned = assign(request, to: ordered(chosen, previous: previous?.addresses ?? []))
     {
       return assigned
     }
@@ -114,7 +142,8 @@ struct ReferenceAllocator {
     guard let claim = claims[request.service], claim.addresses.count == 1,
       let pool = containingPool(of: claim.addresses[0]),
       let added = firstAssignableAddresses(
-        for: request, in: pool, families: [claim.addresses[0].family == .ipv4 ? .ipv6 : .ipv4])
+        for: request, in: pool, families: [claim.addresses[0].family == .ipv4 ? .ipv6 : .ipv4],
+        after: claim.addresses)
     else { return nil }
     return assign(request, to: claim.addresses + added)
   }

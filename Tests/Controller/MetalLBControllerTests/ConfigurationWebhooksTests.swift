@@ -430,11 +430,8 @@ import WebhookTesting
       }
       let shrunk = try await response("203.0.113.0/29")
       #expect(shrunk.rejection == nil)
-      let name = "\(harness.cluster.namespace)/web"
-      #expect(
-        shrunk.warnings.contains {
-          $0.contains("Service \(name) would") && $0.contains("203.0.113.9")
-        }, "\(shrunk.warnings)")
+      #expect(shrunk.warnings.contains { $0.contains("203.0.113.9") }, "\(shrunk.warnings)")
+      #expect(!shrunk.warnings.contains { $0.contains("web") }, "\(shrunk.warnings)")
       #expect(try await response("203.0.113.0/27") == .allowed())
     }
   }
@@ -473,16 +470,22 @@ import WebhookTesting
       let pool = try await Self.advisoryResponse(.ipAddressPoolPlan, "gold", to: nil, in: harness)
       #expect(pool.rejection == nil)
       #expect(
-        pool.warnings.contains { $0.hasPrefix("Service \(namespace)/web would change") },
+        pool.warnings.contains {
+          $0.hasPrefix("a Service would change its address from 203.0.113.9")
+        },
         "\(pool.warnings)")
       let deletionResponse = try await Self.advisoryResponse(
         .l2AdvertisementPlan, "all", to: nil, in: harness)
       #expect(
-        deletionResponse.warnings.contains { $0.hasPrefix("Service \(namespace)/web would keep") },
+        deletionResponse.warnings.contains {
+          $0.hasPrefix("a Service would keep its address 203.0.113.9")
+        },
         "\(deletionResponse.warnings)")
       let legacy = try await Self.advisoryResponse(.addressPoolPlan, "old", to: nil, in: harness)
       #expect(
-        legacy.warnings.contains { $0.hasPrefix("Service \(namespace)/legacy would change") },
+        legacy.warnings.contains {
+          $0.hasPrefix("a Service would change its address from 198.51.100.9")
+        },
         "\(legacy.warnings)")
       var narrow = try await harness.client.get(AddressPool.resource, "old", namespace: namespace)
       narrow[path: ["spec", "addresses"]] = ["198.51.100.0/29"]

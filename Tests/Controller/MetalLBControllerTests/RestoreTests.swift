@@ -113,19 +113,60 @@ struct RestoreTests {
     }
   }
 
-  @Test func `Pools without retainFor cause no additional writes`() async throws {
+  @Test func `Without retainFor, only a release and a shutdown cause a write`() async throws {
     try await withHarness { harness in
-      try await harness.createPool("gold", ["203.0.113.1/32"])
-      try await harness.withController {
-        try await createService("web", in: harness)
-        try await harness.client.delete(
-          try await harness.waitForService("web", toHave: ["203.0.113.1"]))
-        try await createService("next", in: harness)
-        try await harness.waitForService("next", toHave: ["203.0.113.1"])
+      let namespace = harness.cluster.namespace
+      @Sendable func create(_ name: String, expecting host: Int) async throws {
+        try await createService(name, in: harness)
+        try await harness.waitForService(name, toHave: ["203.0.113.\(host)"])
       }
-      let stored = try await harness.client.find(
-        ConfigMap.self, RetainedAddresses.configMapName, namespace: harness.cluster.namespace)
-      #expect(stored == nil)
+      @Sendable func record() async throws -> ConfigMap? {
+        try await harness.client.find(
+          ConfigMap.self, RetainedAddresses.configMapName, namespace: namespace)
+      }
+      // The pool's status is written after a longer delay than the record.
+      @Sendable func waitForPoolStatus(assigned: Int64) async throws {
+        try await harness.cluster.eventually(IPAddressPool.self, "gold") {
+          $0?.status?.assignedIPv4 == assigned
+        }
+      }
+      try await harness.createPool("gold", ["203.0.113.1-203.0.113.9"])
+      try await harness.withController {
+        try await create("a", expecting: 1)
+        try await waitForPoolStatus(assigned: 1)
+        #expect(try await record() == nil)
+        try await harness.client.delete(Service.self, "a", namespace: namespace)
+        try await waitForRetentionEntry(of: "a", in: harness) { $0?.isPreference == true }
+        let written = try await record()
+        try await create("b", expecting: 2)
+        try await create("a", expecting: 1)
+        try await waitForPoolStatus(assigned: 2)
+        #expect(try await record() == written)
+      }
+      try await harness.client.deleteAll(Service.self, namespace: namespace)
+      try await harness.withController {
+        for (name, host) in [("c", 3), ("b", 2), ("a", 1)] {
+          try await create(name, expecting: host)
+        }
+      }
+    }
+  }
+
+  @Test func `A running controller uses the record of a restored backup`() async throws {
+    try await withHarness { harness in
+      let namespace = harness.cluster.namespace
+      try await harness.withController {
+        for name in ["new", "database", "dns"] { try await createService(name, in: harness) }
+        _ = try await harness.waitForEvent("AllocationFailed", on: "dns")
+        _ = try await harness.client.create(
+          ConfigMap(
+            metadata: ObjectMeta(name: RetainedAddresses.configMapName, namespace: namespace),
+            data: ["\(namespace).dns": "203.0.113.1", "\(namespace).database": "203.0.113.2"]))
+        try await harness.createPool("gold", ["203.0.113.1-203.0.113.9"])
+        for (name, host) in [("dns", 1), ("database", 2), ("new", 3)] {
+          try await harness.waitForService(name, toHave: ["203.0.113.\(host)"])
+        }
+      }
     }
   }
 

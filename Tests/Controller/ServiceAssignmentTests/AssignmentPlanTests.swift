@@ -48,9 +48,8 @@ struct AssignmentPlanTests {
     #expect(plan.changes.last?.reason.contains("10.0.0.0") == true)
     #expect(plan.changes.first?.reason.contains("no available IPs") == true)
     #expect(plan.isDisruptive)
-    #expect(plan.warnings().count == 2)
-    try expectGolden(
-      (plan.warnings() + plan.warnings(limit: 1)).map { "\($0)\n" }.joined(), "plan-warnings.txt")
+    let lines = plan.changes.map(\.description) + plan.warnings() + plan.warnings(limit: 1)
+    try expectGolden(lines.map { "\($0)\n" }.joined(), "plan-warnings.txt")
   }
 
   @Test(arguments: [false, true])

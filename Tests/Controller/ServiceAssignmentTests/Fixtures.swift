@@ -77,9 +77,16 @@ extension ServiceConvergence {
   }
 
   /// Applies the pools using a new assembler, as after a restart.
-  mutating func configure(_ pools: [IPAddressPool]) {
+  mutating func configure(_ pools: [IPAddressPool], record: [String: String] = [:]) {
     var assembler = ConfigurationAssembler()
-    _ = configure(assembler.assemble(ConfigurationSources(ipAddressPools: pools)))
+    var sources = ConfigurationSources(ipAddressPools: pools)
+    sources.retainedAddresses = RetainedAddresses.entries(in: record)
+    _ = configure(assembler.assemble(sources))
+  }
+
+  /// Returns the data that the controller would store in the retention ConfigMap.
+  mutating func record(includesAllServices: Bool = false) -> [String: String] {
+    RetainedAddresses.data(for: limitRetentions(includesAllServices: includesAllServices))
   }
 
   /// Converges the Service and confirms the decision. Returns the decision and the Service as the API server would

@@ -25,9 +25,10 @@ struct ServiceConvergenceModelTests {
   private static func firstFailure(seed: UInt64) -> String? {
     var model = ClusterModel(seed: seed)
     for step in 0..<25 {
+      let before = model
       model.performRandomAction()
       guard model.settle() else { return "step \(step): no end of changes" }
-      let violations = model.violations()
+      let violations = model.harmfulChoices(since: before) + model.violations()
       guard violations.isEmpty else { return "step \(step): \(violations)" }
     }
     return nil
@@ -50,6 +51,10 @@ struct ClusterModel {
   var earlierViolations: [String] = []
   /// The addresses of the Services that the current step does not affect, keyed by Service name. They must not change.
   var unaffectedAddresses: [String: [String]] = [:]
+  /// The Services that have ever had a claim on each address.
+  var claimants: [IPAddress: Set<String>] = [:]
+  /// The addresses that have been in a status since the pools last changed or etcd was restored.
+  var recentAddresses: Set<String> = []
 
   static let serviceNames = (0..<12).map { "s\($0)" }
   static let poolChoices = [
@@ -91,7 +96,9 @@ struct ClusterModel {
     case 35..<50: deleteService()
     case 50..<70: changeService()
     case 70..<75: relist(restoring: false)
-    case 75..<80: relist(restoring: true)
+    case 75..<80:
+      relist(restoring: true)
+      recentAddresses = []
     case 80..<85:
       changePools()
       reconfigure()
@@ -117,6 +124,7 @@ struct ClusterModel {
       for service in queue.sorted().compactMap({ services[$0] }) {
         _ = convergence.converge(service)
       }
+      recordClaims()
       known = services
       (services, unaffectedAddresses) = snapshot
     }
@@ -242,14 +250,15 @@ struct ClusterModel {
   }
 
   mutating func changePools() {
+    recentAddresses = []
     var names: Set<String> = []
     pools = Self.poolChoices.shuffled(using: &random)
       .filter { _ in randomBool(percentTrue: 60) }
       .filter { names.insert($0.metadata.name).inserted }
   }
 
-  mutating func reconfigure() {
-    convergence.configure(pools)
+  mutating func reconfigure(record: [String: String] = [:]) {
+    convergence.configure(pools, record: record)
     var full = convergence
     full.adopt(services.values)
     let unsettled = services.filter { !convergence.isSettled(ServiceKey($0.value.namespacedName)) }
@@ -266,9 +275,10 @@ struct ClusterModel {
   }
 
   mutating func restart() {
+    let record = convergence.record()
     convergence = ServiceConvergence()
     convergence.now = now
-    reconfigure()
+    reconfigure(record: record)
   }
 
   // MARK: The reconcile loop
@@ -276,6 +286,7 @@ struct ClusterModel {
   /// Processes the queue until it is empty, with some writes failing. Returns `false` if it does not converge.
   mutating func settle() -> Bool {
     for _ in 0..<1000 {
+      recordClaims()
       guard let name = queue.sorted().randomElement(using: &random) else { return true }
       queue.remove(name)
       reconcile(name)

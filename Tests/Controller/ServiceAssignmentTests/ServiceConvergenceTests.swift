@@ -347,11 +347,11 @@ struct ServiceConvergenceTests {
 
   // MARK: Allocation
 
-  @Test func `Dual-stack addresses are ordered by ipFamilies`() {
+  @Test func `New dual-stack addresses list IPv4 first`() {
     var convergence = ServiceConvergence(dualStackPool)
     var web = dualStackService()
     web.spec?.ipFamilies = ["IPv6", "IPv4"]
-    #expect(convergence.converge(web).update?.ingressIPs == ["2001:db8::", "203.0.113.0"])
+    #expect(convergence.converge(web).update?.ingressIPs == ["203.0.113.0", "2001:db8::"])
   }
 
   @Test func `A Service that cannot get an address waits, and the reason is reported once`() {
@@ -496,7 +496,7 @@ struct ServiceConvergenceTests {
   ])
   func `An unrecognized annotation is reported once`(key: String, suggestion: String?) {
     var convergence = ServiceConvergence(ipv4Pool)
-    let web = service(annotations: [key: "gold"])
+    let web = service(annotations: [key: key.hasSuffix("IP") ? "203.0.113.0" : "gold"])
     let (decision, written) = convergence.settle(web)
     #expect(decision.reasons == [.ipAllocated, .unknownAnnotation])
     let keys = decision.events.last?.message.split(separator: " ").filter { $0.contains("/") }

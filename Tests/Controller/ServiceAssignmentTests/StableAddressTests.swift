@@ -376,11 +376,12 @@ extension ServiceConvergence {
     var convergence = makeConvergenceWithDeletedServices()
     convergence.now = Timestamp(seconds: 3_700)
     #expect(convergence.expireRetentions() == .seconds(100))
-    #expect(convergence.settledAddresses(of: service("c")) == ["203.0.113.1"])
+    let requests = ["203.0.113.1", "203.0.113.2"].map {
+      requestingService("c", $0, namespace: "team")
+    }
+    #expect(requests.map { convergence.settledAddresses(of: $0) } == [["203.0.113.1"], []])
     convergence.configure([gold])
-    convergence.adopt([])
-    #expect(convergence.retainedAddresses == [])
-    #expect(convergence.settledAddresses(of: service("d")) == ["203.0.113.2"])
+    #expect(convergence.settledAddresses(of: requests[1]) == ["203.0.113.2"])
   }
 
   @Test func `Addresses are retained if the pool is deleted before its Services`() {
@@ -400,7 +401,8 @@ extension ServiceConvergence {
     convergence.configure([silver])
     convergence.delete("a")
     convergence.configure([gold])
-    #expect(convergence.settledAddresses(of: service("b")) == ["203.0.113.1"])
+    let request = requestingService("b", "203.0.113.1", namespace: "team")
+    #expect(convergence.settledAddresses(of: request) == ["203.0.113.1"])
   }
 
   @Test func `Services that shared an address both get it back`() {

@@ -225,9 +225,10 @@ import Testing
     let support = PlatformSupport(
       PlatformInfo(), contestedServices: [.init(service: "default/web", manager: "microshift")])
     #expect(support.status == .unsupported && support.reason == .statusOverwritten)
-    for text in ["default/web", "microshift", "spec.loadBalancerClass"] {
+    for text in ["metallb status", "microshift", "spec.loadBalancerClass"] {
       #expect(support.message.contains(text))
     }
+    #expect(!support.message.contains("default/web"))
   }
 
   @Test func `Reports the nodes without connection handover only while it is enabled`() {

@@ -380,11 +380,10 @@ import Timekeeping
           "KernelAnswersARP", namespace: "default", about: node)
         #expect(event.involvedObject.kind == "Node")
         #expect(event.type == "Warning")
-        for name in [
-          node, "\(address)", "\(fixture.service)", "eth0", "kube-ipvs0", "arp_ignore is 0",
-        ] {
+        for name in [node, "\(address)", "eth0", "kube-ipvs0", "arp_ignore is 0"] {
           #expect(event.message?.contains(name) == true)
         }
+        #expect(event.message?.contains("\(fixture.service)") == false)
         #expect(announcer.current.isUntouched)
       }
     }

@@ -29,6 +29,7 @@ package struct AddressChecker: Sendable {
     self.service = service
     // Assume that MetalLB handles the Service's load balancer class. A separate check reports a mismatch.
     var convergence = ServiceConvergence(loadBalancerClass: service.spec?.loadBalancerClass)
+    convergence.namesAllServices = true
     _ = convergence.configure(cluster.assessment)
     for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
     let others = (otherServices ?? []).filter { $0.namespacedName != service.namespacedName }
@@ -110,7 +111,7 @@ package struct AddressChecker: Sendable {
     guard let pool else {
       return Finding(
         at: .address, .warning, .addressNotInPool,
-        "no valid pool contains \(list); the Service keeps its assignment as long as any pool is invalid"
+        "no valid pool contains \(list); the Service keeps its assignment as long as its pool is invalid"
       )
     }
     // The Service may be about to lose this address or get a different address.
@@ -199,7 +200,8 @@ package struct AddressChecker: Sendable {
         headline: headline)
     case .failed(let failure):
       // If no specific addresses were requested, each pool has its own reason for rejecting the Service.
-      if case .allocation = failure, request?.requestedAddresses.isEmpty == true,
+      if case .allocation = failure, failure.details.reason != .invalidRequest,
+        request?.requestedAddresses.isEmpty == true,
         !poolEvaluations.isEmpty
       {
         return noMatchingPoolCheck(commands: commands, headline: headline)

@@ -113,7 +113,7 @@ extension PlatformSupport {
   {
     Finding(
       status: .unsupported, reason: .statusOverwritten,
-      message: ConfigurationState.ContestedService.message(for: conflicts))
+      message: ConfigurationState.ContestedService.message(for: conflicts, namesServices: false))
   }
 
   /// Returns the findings that do not depend on a running installation.

@@ -188,7 +188,7 @@ struct Layer2EventRecorder: Sendable {
     on object: Node
   ) {
     let message =
-      "the kernel of node \"\(node)\" responds to ARP requests for \(address) (Service \(service)) on \(exposure.link) because the address is assigned to \(exposure.interface) and arp_ignore is \(exposure.arpIgnore), so clients may not reach the announcing node: run kube-proxy in nftables mode, enable strictARP in IPVS mode, or set net.ipv4.conf.all.arp_ignore to 1"
+      "the kernel of node \"\(node)\" responds to ARP requests for \(address) on \(exposure.link) because the address is assigned to \(exposure.interface) and arp_ignore is \(exposure.arpIgnore), so clients may not reach the announcing node: run kube-proxy in nftables mode, enable strictARP in IPVS mode, or set net.ipv4.conf.all.arp_ignore to 1"
     announcementRecorder.logger.warning(
       "the kernel is responding to ARP requests for Service addresses",
       metadata: [
