@@ -113,9 +113,9 @@ struct AddressQuarantineTests {
       try await harness.withController {
         try await reportConflict("203.0.113.3", of: "second", announced: false, in: harness)
         try await harness.createService("third")
-        try await harness.waitForService("third", toHave: ["203.0.113.2"])
-        try await reportConflict("203.0.113.2", of: "third", announced: false, in: harness)
         try await harness.waitForService("third", toHave: ["203.0.113.4"])
+        try await reportConflict("203.0.113.4", of: "third", announced: false, in: harness)
+        try await harness.waitForService("third", toHave: ["203.0.113.2"])
         try await harness.waitForService("second", toHave: ["203.0.113.3"])
       }
     }

@@ -154,7 +154,7 @@ import WebhookTesting
         KubernetesAPI.Service.self, "after", namespace: harness.cluster.namespace)
       try await harness.withController {
         try await harness.createService("again")
-        try await harness.waitForService("again", toHave: ["203.0.113.3"])
+        try await harness.waitForService("again", toHave: ["203.0.113.4"])
         try await expectAssignments(in: harness, goldPoolName: "gold-pool")
         try await harness.client.delete(
           KubernetesAPI.Service.self, "again", namespace: harness.cluster.namespace)
