@@ -1,5 +1,5 @@
 package import KubernetesAPI
-package import MetalLBAPI
+import MetalLBAPI
 
 /// Decides whether to admit a configuration change, taking the rest of the configuration into account.
 ///
@@ -48,13 +48,40 @@ package struct ConfigurationAdmission: Sendable {
     }.map(\.description)
   }
 
-  /// Returns the reason for denying the deletion of a BFDProfile, or nil if no peer uses the profile.
-  package static func denial(deletingBFDProfile name: String, peers: [BGPPeer]) -> String? {
-    let users = peers.filter { $0.spec.bfdProfile == name && !name.isEmpty }
-      .map(\.metadata.name).sorted()
-    guard !users.isEmpty else { return nil }
-    return
-      "failed to delete BFDProfile \(name): used by BGPPeer \(users.joined(separator: ", ")); remove spec.bfdProfile from each listed peer first"
+  /// Returns the reasons for denying the deletion of the BFDProfiles and Communities that are missing from `after`: one
+  /// for each whose definitions are still in use.
+  package static func deletionDenials(before: ConfigurationSources, after: ConfigurationSources)
+    -> [String]
+  {
+    func users(in sources: ConfigurationSources, _ reason: FieldError.Reason) -> Set<String> {
+      var assembler = ConfigurationAssembler()
+      let problems = assembler.assemble(sources).problems
+      return Set(problems.filter { $0.error.reason == reason }.map { "\($0.object)" })
+    }
+    func denials<R: KubernetesResource>(
+      _ kind: WritableKeyPath<ConfigurationSources, [R]>, _ reason: FieldError.Reason, fix: String
+    ) -> [String] {
+      let remaining = Set(after[keyPath: kind].map(\.namespacedName))
+      let deleted = before[keyPath: kind].filter { !remaining.contains($0.namespacedName) }
+      return deleted.compactMap { object in
+        var with = after
+        with[keyPath: kind] += deleted
+        var without = with
+        without.remove(object.namespacedName, from: kind)
+        let broken = users(in: without, reason).subtracting(users(in: with, reason))
+          .intersection(users(in: after, reason))
+        guard !broken.isEmpty else { return nil }
+        return
+          "failed to delete \(R.resource.kind) \(object.metadata.name): used by \(broken.sorted().joined(separator: ", ")); \(fix)"
+      }
+    }
+    return denials(
+      \.bfdProfiles, .unknownBFDProfile, fix: "remove the profile from each listed peer first")
+      + denials(
+        \.communities, .unknownCommunity,
+        fix:
+          "first remove its names from each listed advertisement, or replace them with their values"
+      )
   }
 
   /// Identifies an error by its object and reason, ignoring the message.

@@ -71,6 +71,8 @@ package struct ValidatingWebhookDescriptor: Sendable, Hashable {
     "bgpadvertisementvalidationwebhook", BGPAdvertisement.resource)
   package static let community = Self(
     "communityvalidationwebhook", Community.resource, ["CREATE", "UPDATE"])
+  package static let communityDeletion = Self(
+    "communitydeletionwebhook", Community.resource, ["DELETE"], .ignore)
   package static let ipAddressPool = Self("ipaddresspoolvalidationwebhook", IPAddressPool.resource)
   package static let l2Advertisement = Self(
     "l2advertisementvalidationwebhook", L2Advertisement.resource)
@@ -115,7 +117,7 @@ package struct WebhookServerNames: Sendable, Hashable {
       .bgpPeer, .bfdProfile, .bgpAdvertisement, .community, .ipAddressPool, .l2Advertisement,
       .bfdProfileDeletion, .ipAddressPoolPlan, .l2AdvertisementPlan, .bgpAdvertisementPlan,
       .addressPoolPlan, .bgpPeer.creation, .bgpAdvertisement.creation, .ipAddressPool.creation,
-      .l2Advertisement.creation,
+      .l2Advertisement.creation, .communityDeletion,
     ],
     convertedCRDs: ["bgppeers.metallb.io"])
 

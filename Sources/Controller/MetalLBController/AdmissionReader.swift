@@ -76,7 +76,7 @@ struct AdmissionReader: Sendable {
     BGPAdvertisement.resource: [BGPAdvertisement.resource, BGPPeer.resource, Community.resource],
     BGPPeer.resource: [BGPPeer.resource, BFDProfile.resource, MetalLB.resource],
     BFDProfile.resource: [BFDProfile.resource, BGPPeer.resource, BGPAdvertisement.resource],
-    Community.resource: [Community.resource, BGPAdvertisement.resource],
+    Community.resource: [Community.resource, BGPAdvertisement.resource, AddressPool.resource],
   ]
 
   /// Returns the configuration before a change to an object of the given kind.
@@ -167,7 +167,7 @@ struct AdmissionReader: Sendable {
 
   /// Lists the objects in MetalLB's namespace. An undecodable object is skipped, because it would otherwise block every
   /// change, including its own repair. The controller resolves a conflict that goes unnoticed here.
-  func listDecodable<R: KubernetesResource>(_ type: R.Type) async throws -> [R] {
+  private func listDecodable<R: KubernetesResource>(_ type: R.Type) async throws -> [R] {
     try await client.listSeparately(type, namespace: options.namespace).objects
   }
 

@@ -18,13 +18,10 @@ extension ConfigurationWebhooks {
   ) async -> AdmissionResponse {
     guard request.namespace == options.namespace else { return .allowed() }
     do {
-      // A collection delete sends one request per object, without a name, so take the name from the old object.
-      let name =
-        request.oldObject?[path: ["metadata", "name"]]?.stringValue ?? request.name
       let new = try request.object?.decode(R.self)
       let before = try await reader.sources(beforeChangeTo: R.resource)
       var after = before
-      after.remove(NamespacedName(namespace: request.namespace, name: name), from: list)
+      after.remove(request.storedName, from: list)
       if let new { after[keyPath: list].append(new) }
       let isNew = request.operation == .create
       let disruptions = isNew ? [] : await disruptionWarnings(from: before, to: after)

@@ -45,7 +45,7 @@ package struct ConfigurationWebhooks: Sendable {
       ValidatingWebhookDescriptor.bgpAdvertisement.path: validatingHandler(
         for: \.bgpAdvertisements),
       ValidatingWebhookDescriptor.community.path: validatingHandler(for: \.communities),
-      ValidatingWebhookDescriptor.bfdProfile.path: bfdProfileHandler,
+      ValidatingWebhookDescriptor.bfdProfile.path: validatingHandler(for: \.bfdProfiles),
       ValidatingWebhookDescriptor.bgpPeer.path: validatingHandler(for: \.knownPeers),
       ValidatingWebhookDescriptor.ipAddressPoolPlan.path: advisoryHandler(\.ipAddressPools),
       ValidatingWebhookDescriptor.l2AdvertisementPlan.path: advisoryHandler(\.l2Advertisements),
@@ -62,7 +62,8 @@ package struct ConfigurationWebhooks: Sendable {
 
   private func validatingHandler<R: KubernetesResource>(for list: ObjectList<R>) -> WebhookHandler {
     .admission { request in
-      await request.validated(R.self) { object in await validate(object, request, list) }
+      guard request.operation != .delete else { return await validateDeletion(request, list) }
+      return await request.validated(R.self) { object in await validate(object, request, list) }
     }
   }
 
@@ -100,31 +101,36 @@ package struct ConfigurationWebhooks: Sendable {
     }
   }
 
-  // MARK: BFD profiles
-
-  private var bfdProfileHandler: WebhookHandler {
-    .admission { request in
-      guard request.operation == .delete else {
-        return await request.validated(BFDProfile.self) { profile in
-          await validate(profile, request, \.bfdProfiles)
-        }
-      }
-      return await validateBFDProfileDeletion(request)
-    }
-  }
-
-  /// Denies deleting a BFDProfile that is in use, because its peers would be left without a session.
-  private func validateBFDProfileDeletion(_ request: AdmissionRequest) async -> AdmissionResponse {
+  /// Denies deleting a BFDProfile or a Community that is in use, because its users would become invalid.
+  private func validateDeletion<R: KubernetesResource>(
+    _ request: AdmissionRequest, _ list: ObjectList<R>
+  ) async -> AdmissionResponse {
     guard request.namespace == options.namespace else { return .allowed() }
-    let peers: [BGPPeer]
+    let before: ConfigurationSources
     do {
-      peers = try await reader.listDecodable(BGPPeer.self)
+      before = try await reader.sources(beforeChangeTo: R.resource)
     } catch {
-      // During an uninstall, the webhook server's RBAC permissions or the BGPPeer CRD may already be gone.
+      // During an uninstall, the webhook server's RBAC permissions or the other CRDs may already be gone.
       return .allowed(
-        warnings: ["cannot check whether a BGPPeer uses this BFDProfile: \(error.plainText)"])
+        warnings: ["cannot check whether this \(request.kind) is in use: \(error.plainText)"])
     }
-    let denial = ConfigurationAdmission.denial(deletingBFDProfile: request.name, peers: peers)
-    return denial.map { .denied($0) } ?? .allowed()
+    var after = before
+    after.remove(request.storedName, from: list)
+    guard let denial = ConfigurationAdmission.deletionDenials(before: before, after: after).first
+    else { return .allowed() }
+    // The namespace controller deletes the kinds in any order.
+    let namespaces = try? await client.listSeparately(
+      Namespace.self, namespace: nil,
+      options: ListOptions(fieldSelector: "metadata.name=\(options.namespace)"))
+    let isTerminating = namespaces?.objects.first?.metadata.deletionTimestamp != nil
+    return isTerminating ? .allowed() : .denied(denial)
+  }
+}
+
+extension AdmissionRequest {
+  /// The name of the existing object. Deleting a collection sends one request for each object, without a name.
+  var storedName: NamespacedName {
+    NamespacedName(
+      namespace: namespace, name: oldObject?[path: ["metadata", "name"]]?.stringValue ?? name)
   }
 }

@@ -305,21 +305,34 @@ import WebhookTesting
     }
   }
 
-  @Test func `A BFD profile that a peer uses cannot be deleted`() async throws {
+  @Test(arguments: [ValidatingWebhookDescriptor.bfdProfile, .community])
+  func `A resource that is in use can be deleted only with its namespace`(
+    kind: ValidatingWebhookDescriptor
+  ) async throws {
     try await withWebhooks { harness in
       let namespace = harness.cluster.namespace
-      try await Self.create(.bfdProfile, "fast", ["receiveInterval": 50], in: harness)
+      try await Self.create(.bfdProfile, "used", ["receiveInterval": 50], in: harness)
       try await Self.create(
-        .bgpPeer, "tor",
-        ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.1", "bfdProfile": "fast"],
+        .bgpPeer, "user",
+        ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.1", "bfdProfile": "used"],
         in: harness)
-      let rejection = await #expect(throws: KubernetesError.self) {
-        try await harness.client.delete(BFDProfile.self, "fast", namespace: namespace)
+      try await Self.create(
+        .community, "used", ["communities": [["name": "edge", "value": "64512:1"]]], in: harness)
+      try await Self.create(.bgpAdvertisement, "user", ["communities": ["edge"]], in: harness)
+      try await Self.create(kind, "unused", [:], in: harness)
+      try await harness.client.delete(kind.resource, "unused", namespace: namespace)
+
+      let collection = APIRequest(.delete, kind.resource.path(namespace: namespace))
+      let single = APIRequest(.delete, kind.resource.path(namespace: namespace, name: "used"))
+      for request in [single, collection] {
+        let rejection = await #expect(throws: KubernetesError.self) {
+          _ = try await harness.client.send(request)
+        }
+        #expect(rejection?.message.contains("failed to delete \(kind.resource.kind) used") == true)
+        #expect(rejection?.message.contains("\(namespace)/user") == true)
       }
-      #expect(rejection?.message.contains("failed to delete BFDProfile") == true)
-      #expect(rejection?.message.contains("tor") == true)
-      try await harness.client.delete(BGPPeer.self, "tor", namespace: namespace)
-      try await harness.client.delete(BFDProfile.self, "fast", namespace: namespace)
+      try await harness.client.delete(Namespace.self, namespace)
+      _ = try await harness.client.send(collection)
     }
   }
 

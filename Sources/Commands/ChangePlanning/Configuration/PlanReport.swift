@@ -50,11 +50,7 @@ package struct PlanReport: Sendable {
         .map { "IPAddressPool \(state.cluster.location.namespace)/\($0): \(denial)" }
     }
     guard problems.isEmpty else { return }
-    let profiles = Set(after.sources.bfdProfiles.map(\.metadata.name))
-    problems = state.sources.bfdProfiles.map(\.metadata.name).filter { !profiles.contains($0) }
-      .compactMap {
-        ConfigurationAdmission.denial(deletingBFDProfile: $0, peers: state.sources.knownPeers)
-      }
+    problems = ConfigurationAdmission.deletionDenials(before: state.sources, after: after.sources)
     let partial = PartialApply.states(of: changes, from: state)
     problems += orderProblems(in: partial, from: state, old: old, new: new)
   }
