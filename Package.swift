@@ -350,7 +350,7 @@ let groups: [[Target]] = [
         [
           "CompactCollections", "NetworkAddresses", "KubernetesAPI", "MetalLBAPI",
           "ClusterConfiguration", "Layer2",
-          "BGP", "Membership", "SeededRandomness", "Cryptography", "GoldenFiles",
+          "KubernetesYAML", "BGP", "Membership", "SeededRandomness", "Cryptography", "GoldenFiles",
         ], exclude: ["Golden"]),
       tests(
         "Layer2Transport",

@@ -135,6 +135,7 @@ extension Inspector {
     if services.contains(where: { $0.spec?.externalTrafficPolicy == .local }) {
       try cluster.requireReadable(EndpointSlice.resource)
     }
+    cluster.groupSharedAddresses(of: services)
     cluster.rankSharedAddresses(of: services, endpoints: endpoints)
     return (cluster, services, endpoints)
   }

@@ -166,6 +166,7 @@ package struct Inspector: Sendable {
       loadBalancers = try await reader.loadBalancerServices(fallbackNamespace: name.namespace)
         .services.partialValue
     }
+    cluster.groupSharedAddresses(of: loadBalancers ?? [])
     if let loadBalancers, cluster.usesLocalSharing(service) {
       try await reader.rankSharedAddresses(
         of: loadBalancers.filter { $0.ingressIPs.contains(where: service.ingressIPs.contains) },
@@ -352,6 +353,7 @@ package struct Inspector: Sendable {
     var inventory: ServiceInventory?
     var endpoints: [NamespacedName: UsableEndpoints] = [:]
     if let services = services.partialValue {
+      cluster.groupSharedAddresses(of: services)
       try await reader.rankSharedAddresses(of: services, in: &cluster)
       inventory = ServiceInventory(services, in: cluster)
       // A Service of any type can occupy a pool address through `externalIPs`, which may explain why another Service is

@@ -64,6 +64,8 @@ package struct ClusterSnapshot: Sendable {
   package var reportedNodes: [SpeakerResponse.Node]?
   /// The ranks of the nodes for the addresses that are shared with `localSharing`. Empty if they were not looked up.
   package var sharingRanks: [IPAddress: SharingRanks] = [:]
+  /// The groups of Services that hold one election, by address. Empty if they were not looked up.
+  package var sharingGroups: [IPAddress: SharingGroup] = [:]
   /// The results of test connections to pools that have no advertisement or are outside the nodes' subnets, keyed by
   /// the source of the pool.
   package var poolProbes: [ConfigurationObject: Reachability] = [:]

@@ -166,7 +166,9 @@ package struct HostRules: Sendable {
     let records = (servicesByAddress[address] ?? []).compactMap { services[$0] }
     if records.contains(where: { $0.service.announcedAddresses.contains(address) }) {
       heldAddresses.insert(address)
-    } else if records.isEmpty || records.contains(where: \.service.hasEndpoints) {
+    } else if records.isEmpty
+      || records.contains(where: { $0.service.hasEndpoints && !$0.service.mayHaveInheritedRoutes })
+    {
       heldAddresses.remove(address)
     }
     guard heldAddresses.contains(address) else { return [] }

@@ -7,6 +7,8 @@ package struct HostedService: Hashable, Sendable {
   package var addresses: Set<IPAddress>
   /// The addresses that this node announces.
   package var announcedAddresses: Set<IPAddress>
+  /// Whether the previous speaker's routes may still be in effect, because this speaker lacks their configuration.
+  package var mayHaveInheritedRoutes = false
   package var ports: Set<HostPort>
   /// The allowed clients, from `loadBalancerSourceRanges`. An empty set allows all clients.
   package var sourceRanges: Set<CIDRBlock>

@@ -30,10 +30,6 @@ actor ConfigurationReconciler: Reconciler {
   nonisolated let queue: WorkQueue<Key>
   nonisolated let core: SpeakerCore
   nonisolated let informers: SpeakerInformers
-  /// Opens once the core has a configuration for which no list is outstanding. Parts of it may be unreadable.
-  nonisolated let settled = Latch()
-  /// Opens once the core has a configuration from which nothing is missing because it could not be read.
-  nonisolated let completed = Latch()
   let options: SpeakerOptions
   let configuration: ConfigurationTracker
   let recorder: EventRecorder
@@ -129,34 +125,20 @@ actor ConfigurationReconciler: Reconciler {
         .warning, reason: problem.error.reason.rawValue, "\(problem)", on: problem.object.reference)
     }
     if update.hasChanged {
-
       logger.info(
         "configuration applied",
         metadata: [LogKey.pools: "\(assessment.configuration.pools.map(\.name))"])
     }
     if update.hasPendingReports { queue.add(.configuration, after: DelayedProblems.delay) }
-    core.submit(.configuration(assessment.configuration))
-    if awaitedKinds.isEmpty {
-      // The Node's labels select the peers.
-      let isNodeKnown = ownNode.isAbsent || ownNode.ifPresent != nil
-      if isNodeKnown, !assessment.problems.contains(where: \.hidesConfiguration) {
-        completed.open()
-      }
-      settled.open()
-    } else {
+    // The Node's labels select the peers.
+    let isNodeKnown = ownNode.isAbsent || ownNode.ifPresent != nil
+    let finder = ConfigurationGapFinder(
+      assessment, of: update.sources, nodeLabels: isNodeKnown ? labels ?? [:] : nil)
+    core.submit(.configuration(assessment.configuration, gaps: finder.gaps(awaiting: awaitedKinds)))
+    if !awaitedKinds.isEmpty {
       logger.warning(
         "part of the BGP configuration has not been read yet; continuing without it",
         metadata: ["kinds": "\(awaitedKinds.map(\.kind).sorted())"])
     }
-  }
-}
-
-extension ConfigurationProblem {
-  /// Whether the previous speaker may have announced something that is missing because this one cannot read it.
-  fileprivate var hidesConfiguration: Bool {
-    // These kinds matter only to the objects that refer to them, which then have a problem of their own.
-    let referencedKinds = [BFDProfile.resource.kind, Community.resource.kind]
-    let isReferencedKind = referencedKinds.contains { $0 == object.reference.kind }
-    return error.reason == .unreadable && consequence == .excluded && !isReferencedKind
   }
 }

@@ -32,6 +32,8 @@ actor CoreReconciler: Reconciler {
   nonisolated let concurrency = ReconcileConcurrency(workers: 2)
   /// The steps that ``SpeakerLifecycle`` must perform.
   nonisolated let shutdownSteps = AsyncStream.makeStream(of: SpeakerStateMachine.ShutdownStep.self)
+  /// Opens once the configuration no longer keeps the speaker from being ready.
+  nonisolated let configurationCompleted = Latch()
 
   private nonisolated let core: SpeakerCore
   private let informers: SpeakerInformers
@@ -46,8 +48,6 @@ actor CoreReconciler: Reconciler {
   private var podReadiness: [String: Bool] = [:]
   private var members: [String: GossipMember] = [:]
   private var loggedMembers: Set<String>?
-  private var hasInitialRoutes = false
-  private var acceptsPartialConfiguration = false
   /// The Services that keep their previous endpoints because of an undecodable EndpointSlice.
   private var servicesWithAssumedEndpoints: Set<NamespacedName> = []
 
@@ -94,31 +94,6 @@ actor CoreReconciler: Reconciler {
     handleSubmittedInputs()
     handle(.start)
     core.started.open()
-  }
-
-  /// Records that the submitted configuration is complete. Until then, the initial routes do not count as
-  /// complete, so that FRR and the routers keep the routes of the previous speaker.
-  func completeConfiguration() {
-    handleSubmittedInputs()
-    core.configurationComplete.open()
-    layer2.statusWriter.scheduleExistingObjects()
-    releaseInitialRoutes()
-  }
-
-  /// Records that the submitted configuration includes everything that is readable, so that waiting will not add to it.
-  func acceptPartialConfiguration() {
-    handleSubmittedInputs()
-    acceptsPartialConfiguration = true
-    releaseInitialRoutes()
-  }
-
-  private func releaseInitialRoutes() {
-    guard hasInitialRoutes else { return }
-    if core.configurationComplete.isOpen {
-      bgp?.completeInitialRoutes()
-    } else if acceptsPartialConfiguration {
-      bgp?.acceptPartialRoutes()
-    }
   }
 
   private func subscribe() {
@@ -222,9 +197,16 @@ actor CoreReconciler: Reconciler {
     case .probe(let probe): layer2.queue.add(.probe(probe))
     case .setRoutes(let service, let routes):
       bgp?.backend.setRoutes(routes, of: RouteSource(service))
-    case .completeInitialRoutes:
-      hasInitialRoutes = true
-      releaseInitialRoutes()
+    case .completeInitialRoutes: bgp?.completeInitialRoutes()
+    case .acceptPartialRoutes(let sources):
+      logger.warning(
+        "not ready, because announcements may depend on invalid or unreadable configuration",
+        metadata: [LogKey.problem: "\(sources)"])
+      bgp?.acceptPartialRoutes()
+    case .configurationCompleted: configurationCompleted.open()
+    case .missingConfigurationChanged(let service):
+      layer2.statusWriter.schedule(service)
+      core.serviceChanges.send(service)
     case .publish(let metadata): gossip.setMetadata(metadata)
     case .setFailureDetection(let detection): gossip.setFailureDetection(detection)
     case .readProxyStatus(let request): queue.add(.proxyStatus(request), priority: Self.urgent)

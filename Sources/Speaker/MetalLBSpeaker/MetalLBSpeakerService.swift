@@ -26,7 +26,7 @@ package import Timekeeping
 package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   /// The conditions for readiness.
   package enum ReadinessCheck: String, Sendable, Hashable, CaseIterable {
-    /// All required objects have been read.
+    /// All required objects have been read, and no assigned address depends on an invalid one.
     case caches
     /// A configuration has been applied.
     case configuration

@@ -28,10 +28,6 @@ final class SpeakerCore: Sendable {
   let loaded = Latch()
   /// Opens once every Service in the initial list has been reconciled.
   let started = Latch()
-  /// Opens once the state machine has a configuration from which nothing is missing because it could not be read. Until
-  /// then, whatever the previous speaker has left may still be needed. Check it before reading the state that it vouches
-  /// for, because the missing part can arrive between the two.
-  let configurationComplete = Latch()
 
   private let node: String
   private let time: TimeSource

@@ -25,7 +25,6 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
       group.addTask { try? await cancelWhenGracefulShutdown { try await start() } }
       group.addTask { try? await cancelWhenGracefulShutdown { try await waitForBackends() } }
       group.addTask { try? await cancelWhenGracefulShutdown { try await waitForConfiguration() } }
-      group.addTask { try? await cancelWhenGracefulShutdown { try await waitForResponses() } }
     }
     try? await gracefulShutdown()
     await shutDown()
@@ -46,16 +45,10 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
 
   /// A speaker that lacks part of its configuration announces the rest, but is not ready, so that a rollout pauses.
   private func waitForConfiguration() async throws {
-    try await configuration.completed.wait()
-    await coreReconciler.completeConfiguration()
+    try await coreReconciler.configurationCompleted.wait()
     // The next node must keep its sessions in frr-k8s until this node has replaced its own.
     try await bgp?.takeoverFinished.wait()
     onReady(.caches)
-  }
-
-  private func waitForResponses() async throws {
-    try await configuration.settled.wait()
-    await coreReconciler.acceptPartialConfiguration()
   }
 
   private func waitForBackends() async throws {

@@ -1,4 +1,4 @@
-"""Checks that no component treats what it cannot read as deleted.
+"""Checks that no component treats what it cannot read, or what is invalid, as deleted.
 
 The cases are every component, every resource that it reads, and every fault, both at startup and later.
 Each case has its own replica of the component; see replicas.py.
@@ -29,13 +29,13 @@ from guarantees.replicas import (
     plural_of,
 )
 from harness.api import condition, ingress_addresses, metallb_object
-from harness.commands import CommandError
+from harness.commands import CommandError, attempt
 from harness.waiting import wait_until
 from harness.webhooks import review_update
 
 pytestmark = [pytest.mark.release, pytest.mark.control_plane(lan=f"{ROUTER}/16")]
 
-FAULTS = ["undecodable", "forbidden", "missing", "stalled"]
+FAULTS = ["undecodable", "invalid", "forbidden", "missing", "stalled"]
 TIMINGS = ["startup", "later"]
 # This exceeds the speaker's grace period of 15 s, and the controller's wait for optional inputs plus its grace period of 10 s.
 FAULT_SECONDS = 18
@@ -53,6 +53,17 @@ CONFIGURATION_FIELDS = {
 OPERATOR_FIELDS = {"metallbs": "spec.logLevel", "addresspools": "spec.addresses"}
 OTHER_FIELDS = {"services": "spec.ports", "endpointslices": "endpoints", "configmaps": "data", "secrets": "data"}
 FIELDS = collections.defaultdict(lambda: "metadata.generation", CONFIGURATION_FIELDS | OPERATOR_FIELDS | OTHER_FIELDS)
+# For each source that the controller and the speakers validate, a field and a value that can be decoded, but is invalid.
+INVALID_VALUES = {
+    "ipaddresspools": ("spec.addresses", ["198.18.32.0/33"]),
+    "l2advertisements": ("spec.preferredNodeSelectors", [{"weight": 0, "preference": {}}]),
+    "bgpadvertisements": ("spec.aggregationLength", 33),
+    "bgppeers": ("spec.peerAddress", "router"),
+    "bfdprofiles": ("spec.receiveInterval", 1),
+    "communities": ("spec.communities", [{"name": "edge", "value": "wrong"}]),
+    "configmaps": ("data.config", "adress-pools: []"),
+    "secrets": ("type", "Opaque"),
+}
 # The undecodable objects without which a component cannot handle the canaries.
 PREREQUISITES = {("operator", "metallbs"), ("operator", "configmaps"), ("speaker", "nodes"), ("webhooks", "secrets")}
 # The proxy accepts these writes itself, because they would take most of the API server's time.
@@ -84,15 +95,28 @@ class Case:
             "": [],
             "forbidden": [rule("reject", value=403)],
             "missing": [rule("reject", value=404)],
-            "undecodable": [rule("edit", pattern=self.pattern, value=self.make_undecodable)],
+            "undecodable": [rule("edit", pattern=self.pattern, value=self.edit)],
+            "invalid": [rule("edit", pattern=self.pattern, value=self.edit)],
             # A watch cannot be resumed, so the informer has to list.
             "stalled": [rule("reject", pattern=rf"^GET{self.pattern}watch=true.*&resourceVersion=\d", value=410), rule("hold")],
         }[self.fault]
 
-    def make_undecodable(self, item):
-        if not item["metadata"]["name"].startswith((CANARY, "spare")):
-            *parents, field = FIELDS[self.plural].split(".")
-            functools.reduce(lambda value, key: value.setdefault(key, {}), parents, item)[field] = [[]]
+    @property
+    def edits_objects(self):
+        return self.fault in ("undecodable", "invalid")
+
+    @property
+    def change(self):
+        """The field that the proxy edits, and its new value."""
+        return INVALID_VALUES[self.plural] if self.fault == "invalid" else (FIELDS[self.plural], [[]])
+
+    def edit(self, item):
+        name = item["metadata"]["name"]
+        is_other_map = self.fault == "invalid" and self.plural == "configmaps" and name != "config"
+        if not name.startswith((CANARY, "spare")) and not is_other_map:
+            path, value = self.change
+            *parents, field = path.split(".")
+            functools.reduce(lambda value, key: value.setdefault(key, {}), parents, item)[field] = value
 
 
 class Canary:
@@ -190,8 +214,11 @@ class Replica:
             case "speaker":
                 return ("ARP", canary.address) in self.announced
 
+    def is_ready(self):
+        return attempt(f"ip netns exec {self.host.name} curl -fsS http://127.0.0.1:17472/readyz").returncode == 0
+
     def has_reported_field(self):
-        field = FIELDS[self.case.plural]
+        field, _ = self.case.change
         if self.case.component == "operator" and self.case.plural in OPERATOR_FIELDS:
             reports = [condition(item, "Degraded") for item in self.written("metallbs")]
             return any(
@@ -207,9 +234,13 @@ class Replica:
         return True
 
     def unmet_during_fault(self, canary):
-        if self.case.fault == "undecodable":
+        if self.case.fault == "invalid" and self.case.component == "speaker":
+            # A speaker that was running has the last valid version. A new one must pause the rollout.
+            if self.is_ready() != (self.case.timing == "later"):
+                yield "has the wrong readiness"
+        if self.case.edits_objects:
             if not self.has_reported_field():
-                yield f"did not report {FIELDS[self.case.plural]}"
+                yield f"did not report {self.case.change[0]}"
             if (self.case.component, self.case.plural) not in PREREQUISITES and not self.has_handled(canary):
                 yield "did not handle the readable objects"
 
@@ -229,6 +260,8 @@ class Replica:
         elif component == "speaker":
             if missing := (ANNOUNCEMENTS | {("BGP", canary.address)}) - self.announced:
                 yield f"does not announce {sorted(missing)}"
+            elif self.case.fault == "invalid" and not self.is_ready():
+                yield "is not ready"
 
     def check_admission(self):
         """The addresses of an undecodable pool are unknown, and that must not block all other pools."""
@@ -306,8 +339,8 @@ class Experiment(contextlib.ExitStack):
             canary = self.add_canary()
             self.expect(replicas, lambda replica: replica.unmet_when_healthy(canary), stage, RECOVERY_SECONDS)
 
-    def redeliver_undecodable_objects(self):
-        cases = [replica.case for replica in self.replicas if replica.case.fault == "undecodable"]
+    def redeliver_edited_objects(self):
+        cases = [replica.case for replica in self.replicas if replica.case.edits_objects]
         for component in WORKLOADS:
             self.cluster.touch(component, {case.plural for case in cases if case.component == component})
 
@@ -322,7 +355,7 @@ class Experiment(contextlib.ExitStack):
                 self.proxy.requests[replica.case.name].clear()
                 self.proxy.end_watches(replica.case.name, replica.case.pattern)
             if running:
-                self.redeliver_undecodable_objects()
+                self.redeliver_edited_objects()
             self.start("startup")
             self.expect(self.replicas, lambda replica: [] if replica.has_met_fault() else ["sent no request"], "at first", 60)
             end = time.monotonic() + seconds
@@ -330,7 +363,7 @@ class Experiment(contextlib.ExitStack):
             wait_until(lambda: self.observe() or time.monotonic() > end, "the grace periods are over", interval=0.5)
             list(self._threads.map(Replica.check_admission, self.replicas))
             self.expect(self.replicas, lambda replica: replica.unmet_during_fault(canary), "during the fault", 20)
-        self.redeliver_undecodable_objects()
+        self.redeliver_edited_objects()
         self.expect_health(self.replicas, "after the fault")
         for replica in self.replicas:
             replica.finish()
@@ -355,10 +388,15 @@ def check(cluster, control_plane):
     return run
 
 
-@pytest.mark.parametrize("component", WORKLOADS)
-@pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.parametrize(
+    "fault, component",
+    [case for case in itertools.product(FAULTS, WORKLOADS) if case not in (("invalid", "operator"), ("invalid", "webhooks"))],
+)
 def test_no_unreadable_resource_is_treated_as_deleted(cluster, check, record_property, component, fault):
-    plurals = sorted(cluster.read[component] & cluster.populated if fault == "undecodable" else cluster.read[component])
+    plurals = sorted(
+        cluster.read[component]
+        & {"undecodable": cluster.populated, "invalid": {*INVALID_VALUES}}.get(fault, cluster.read[component])
+    )
     record_property("note", ", ".join(plurals))
     # The replica without a fault shows whether a problem has another cause.
     check([Case(component, "later"), *(Case(component, timing, plural, fault) for plural in plurals for timing in TIMINGS)])
@@ -375,6 +413,7 @@ def test_a_sample_of_unreadable_resources_is_not_treated_as_deleted(cluster, che
         Case("controller", "startup", "configmaps", "missing"),
         Case("speaker", "later", "l2advertisements", "stalled"),
         Case("speaker", "startup", "bgppeers", "forbidden"),
+        Case("speaker", "startup", "configmaps", "invalid"),
         Case("webhooks", "startup", "secrets", "undecodable"),
     ]
     assert all(case.plural in cluster.read[case.component] for case in cases)

@@ -1,5 +1,6 @@
 """A speaker is not in the path of the packets, so its restart must cost no traffic."""
 
+import json
 import pathlib
 import signal
 import time
@@ -7,7 +8,8 @@ import time
 import pytest
 
 from harness import NAMESPACE, faults
-from harness.commands import Background, run
+from harness.api import new_object
+from harness.commands import Background, attempt, run
 from harness.traffic import Requests, Streams, fetch
 from harness.waiting import seconds_until, wait_until
 
@@ -25,6 +27,32 @@ def test_a_rollout_and_a_crash_of_each_speaker_lose_nothing(lab, installation, s
             assert streams.broken() == {}, f"in the crash on {node}"
     assert requests.failures() == []
     lab.wait_for_routes(services.routed)
+
+
+def test_a_rollout_with_a_typo_in_the_configmap_pauses_and_silences_no_address(lab, installation):
+    def configuration(key):
+        pool = {"name": "legacy", "protocol": "layer2", "addresses": [lab.ranges[4]]}
+        return new_object("v1", "ConfigMap", "config", NAMESPACE, data={"config": json.dumps({key: [pool]})})
+
+    def owners():
+        return [lab.responders(address) for address in addresses]
+
+    installation.deploy()
+    with lab.api.applied(configuration("address-pools")):
+        addresses = [installation.expose(f"web-{number}", ipFamilyPolicy="SingleStack")[0] for number in range(6)]
+        elected = [{lab.default_owner(address)} for address in addresses]
+        wait_until(lambda: owners() == elected, "the addresses are announced")
+        lab.api.apply(configuration("adress-pools"))
+        run(f"kubectl -n {NAMESPACE} rollout restart {installation.speaker_workload}")
+        status = f"kubectl -n {NAMESPACE} rollout status {installation.speaker_workload}"
+        assert attempt(f"{status} --timeout=40s").returncode != 0
+        [node] = [
+            pod["spec"]["nodeName"] for pod in installation.speakers() if not pod["status"]["containerStatuses"][0]["ready"]
+        ]
+        assert all(len(nodes) == 1 and node not in nodes for nodes in owners())
+        lab.api.apply(configuration("address-pools"))
+        run(f"{status} --timeout=3m")
+        wait_until(lambda: owners() == elected, "the addresses are back")
 
 
 def test_deleting_all_speakers_resets_no_connection(lab, installation, services):

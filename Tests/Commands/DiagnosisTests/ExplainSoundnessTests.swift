@@ -32,8 +32,11 @@ import Testing
       service.ingressIPs.contains { $0.hasPrefix(prefix) }
     }
     let names = ["\(service.namespacedName)"] + service.ingressIPs + pools.keys
+    // A Service that has an address does not depend on the free addresses of its pool.
+    let harmless: [FindingReason?] = service.ingressIPs.isEmpty ? [] : [.poolsFull, .quarantined]
     return status.problems.filter {
-      $0.state == .failed && !Self.words(in: "\($0.subject) \($0.message)").isDisjoint(with: names)
+      $0.state == .failed && !harmless.contains($0.reason)
+        && !Self.words(in: "\($0.subject) \($0.message)").isDisjoint(with: names)
     }
   }
 
@@ -119,6 +122,32 @@ import Testing
     // The sessions do not concern a Service of the layer 2 pool.
     let concernsSessions = [.sessionDown, .rejectedSecret].contains(fault)
     #expect(problems(in: explanations[2]).isEmpty == concernsSessions)
+  }
+
+  @Test(arguments: [FaultyCluster.Fault.fullPool, .quarantine])
+  func `A full pool is a warning for a Service that has an address`(fault: FaultyCluster.Fault) {
+    var cluster = FaultyCluster([[.layer2], [.layer2]])
+    fault.inject(into: &cluster)
+    let (status, explanations) = cluster.run()
+    #expect(explanations.map(\.result) == [.looksHealthy, .looksHealthy, .looksHealthy, .broken])
+    #expect(problems(in: explanations[0]).map(\.message) == status.problems.map(\.message))
+  }
+
+  @Test(arguments: ["worker-1", "worker-2"])
+  func `Services that share an address need the same owner`(owner: String) {
+    var cluster = FaultyCluster([[.layer2], [.layer2]])
+    cluster.tenant.service.metadata.annotations["metallb.io/allow-shared-ip"] = "key"
+    var second = cluster.tenant
+    second.service.metadata.name = "second"
+    second.service.spec?.ports = [Service.Port(port: 8443)]
+    second.layer2Owners = [owner]
+    cluster.tenants.append(second)
+    cluster.snapshotChanges.append {
+      $0.now = Timestamp(seconds: $0.now.microseconds / 1_000_000 + 60)
+    }
+    let (status, explanations) = cluster.run()
+    #expect(status.problems.map(\.reason) == (owner == "worker-1" ? [] : [.multipleOwners]))
+    #expect(explanations[0].result == (owner == "worker-1" ? .looksHealthy : .broken))
   }
 
   @Test func `An address of two Services fails both, and their pool`() throws {

@@ -28,6 +28,14 @@ import Testing
     #expect(tracker[web] == ["a"])
   }
 
+  @Test func `A Service without peers is not reported while the backend lacks routes`() {
+    var tracker = AdvertisedPeerTracker()
+    #expect(update(&tracker, after: 100, []) == [])
+    tracker.start = start + .seconds(100)
+    #expect(update(&tracker, after: 101, []) == [])
+    #expect(update(&tracker, after: 102, ["a"]) == [web])
+  }
+
   @Test func `A Service without peers is not reported until sessions have had time to start`() {
     var tracker = AdvertisedPeerTracker(start: start)
     #expect(update(&tracker, after: 1, []) == [])

@@ -13,7 +13,7 @@ struct SpeakerMetadataTests {
 
   private static let header: [UInt8] = Array("MLB".utf8) + [2]
   private static let fields: [[UInt8]] = [
-    [1, 2, 23, 36],
+    [1, 2, 119, 36],
     [4, 19, 1, 2, 0, 10, 0, 0, 1, 4, 101, 116, 104, 48, 1, 4, 10, 0, 0, 1, 24],
     [5, 13, 4, 10, 0, 0, 9, 0, 0, 0, 0, 0, 0, 0, 3], [2, 7, 1, 2, 3, 4, 2, 5, 6],
   ]
@@ -29,6 +29,13 @@ struct SpeakerMetadataTests {
   func `Round-trips the families and the order of interfaces`(families: Set<AddressFamily>) {
     let metadata = SpeakerMetadata(
       interfaces: ["enp0s31f6", "bond0.100", "ü"].map { .init(name: $0, families: families) })
+    #expect(SpeakerMetadata(decoding: metadata.encoded) == metadata)
+  }
+
+  @Test func `Round-trips the unconfigured ranges`() {
+    var metadata = SpeakerMetadata()
+    metadata.unconfiguredRanges = ["10.0.0.0/24", "2001:db8::/64"].compactMap { AddressRange($0) }
+    #expect(SpeakerMetadata(decoding: metadata.encoded)?.unconfiguredRanges.count == 2)
     #expect(SpeakerMetadata(decoding: metadata.encoded) == metadata)
   }
 

@@ -114,6 +114,18 @@ import Testing
     #expect(successor.nextChange(now: start + .seconds(3)).added == [.address(address)])
   }
 
+  @Test func `The previous speaker's rules stay while its routes may be in effect`() {
+    var rules = HostRules()
+    rules.adopt([address])
+    var routed = HostedService(addresses: [address, otherAddress], ports: [HostPort(.tcp, 80)])
+    routed.mayHaveInheritedRoutes = true
+    rules.update(routed, of: key, now: start)
+    #expect(rules.nextChange(now: start).added == elements(address, ports: 80))
+    routed.mayHaveInheritedRoutes = false
+    rules.update(routed, of: key, now: start)
+    #expect(rules.nextChange(now: start).removed == elements(address, ports: 80))
+  }
+
   @Test func `The rules for a shared address combine all its Services`() {
     var rules = rules(with: service(on: address))
     let second = NamespacedName(namespace: "shop", name: "mail")

@@ -59,6 +59,8 @@ struct SimulatedSpeaker {
   var queuedEvents: [Event] = []
   var hasStarted = false
   var isTerminating = false
+  /// Whether the speaker started while a source was invalid.
+  var lacksSource = false
   /// Whether the Pod of a terminating speaker has been deleted.
   var isPodDeleted = false
   /// The time until which a terminating speaker drains its BGP sessions.

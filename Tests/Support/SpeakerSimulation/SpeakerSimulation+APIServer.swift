@@ -91,7 +91,8 @@ extension SpeakerSimulation {
       speaker.runState == .off
       && speaker.stopTime.map { now - $0 >= nodeMonitorGracePeriod } == true
     let isNodeReady = !isDown && !network.notReadyNodes.contains(index)
-    let isPodReady = isNodeReady && isRunning(index) && !speaker.isTerminating
+    let isConfigured = !speaker.lacksSource || speaker.core?.isConfigurationComplete != false
+    let isPodReady = isNodeReady && isRunning(index) && !speaker.isTerminating && isConfigured
     guard
       isNodeReady != objects.nodes[index].isReady
         || isPodReady != objects.readySpeakers.contains(index)
@@ -118,7 +119,13 @@ extension SpeakerSimulation {
     let cached = speakers[index].objects
     let (old, new) = (cached ?? SimulatedObjects(), objects)
     speakers[index].objects = new
-    if cached == nil { handle(.configuration(configuration), at: index) }
+    if cached == nil || speakers[index].lacksSource {
+      speakers[index].lacksSource = invalidSource != nil
+      handle(
+        invalidSource?.input(lackingPartOf: configuration) ?? .configuration(configuration),
+        at: index)
+      if cached != nil { enqueue(.readiness(index), after: .seconds(1)) }
+    }
     if old.nodes != new.nodes { handle(.nodes(speakers.indices.map(node)), at: index) }
     if cached == nil || old.readySpeakers != new.readySpeakers {
       let pods = speakers.indices.map {
@@ -190,13 +197,17 @@ extension SpeakerSimulation {
       return
     }
     let (name, service) = (speakers[index].name, speakers[index].objects?.services[key])
-    guard let layer2 = speakers[index].core?.layer2 else {
+    guard let core = speakers[index].core else {
       let status = ServiceL2Status.Status(
         node: name, serviceName: key.name, serviceNamespace: key.namespace)
       let isOwner = service.map { speakers[index].upstreamAddresses.contains($0.address) } == true
       return setStatus(isOwner ? status : nil, of: key, node: index)
     }
-    switch layer2.desiredStatus(of: key, exists: service != nil, now: now) {
+    let layer2 = core.layer2
+    let hasRecord =
+      objects.statuses[key]?.values.contains { $0.extensions?.addresses != nil } == true
+    switch core.desiredLayer2Status(of: key, exists: service != nil, hasRecord: hasRecord, now: now)
+    {
     case .unchanged: break
     case .absent: setStatus(nil, of: key, node: index)
     case .standby(let terms):

@@ -149,7 +149,9 @@ extension SpeakerSimulation {
         routes.first.map { $0.attributes.isDraining ? .draining : .preferred }
       router.setRoute(route, to: key, through: index)
     case .completeInitialRoutes: router.removeStaleRoutes(of: index)
-    case .updateStatus(let key):
+    case .configurationCompleted:
+      if speakers[index].lacksSource { enqueue(.readiness(index), after: .seconds(1)) }
+    case .updateStatus(let key), .missingConfigurationChanged(let key):
       schedule(.writeStatus(key), at: index, after: randomDuration(milliseconds: 1...10))
     case .publish(let metadata):
       updateMembership(index) { membership, now, generator in
@@ -187,7 +189,7 @@ extension SpeakerSimulation {
     case .nodeFailed: nodeWarningCount += 1
     case .shutdown(let step): perform(step, at: index)
     case .conflict(.splitBrain, _), .layer2Changed, .bgpChanged, .nodesChanged, .interfacesOmitted,
-      .addressReleased, .shutdownBegan, .stopped, .poolsChanged:
+      .addressReleased, .shutdownBegan, .stopped, .poolsChanged, .acceptPartialRoutes:
       break
     }
   }

@@ -45,6 +45,10 @@ package struct SpeakerSimulation {
   var drainOn: Set<DrainTrigger> = []
   var bgpAdvertisement: ConfiguredBGPAdvertisement?
   var bgpPeers: [ConfiguredPeer] = []
+  /// Whether the first addresses belong to a pool of their own.
+  var hasFirstPool = false
+  /// The source that is invalid. Speakers that are already running keep its last valid version.
+  var invalidSource: InvalidSource?
   /// The nodes that run upstream's speaker.
   var upstreamNodes: Set<Int> = []
   var disabledMechanism: Mechanism?
@@ -172,7 +176,13 @@ package struct SpeakerSimulation {
       ranges: [AddressRange("10.99.0.0/17")].compactMap(\.self),
       l2Advertisements: usesBGP ? [] : [l2Advertisement],
       bgpAdvertisements: [bgpAdvertisement].compactMap(\.self))
-    return ValidatedConfiguration(pools: [pool], peers: bgpPeers)
+    guard hasFirstPool, let range = Self.firstPoolRange else {
+      return ValidatedConfiguration(pools: [pool], peers: bgpPeers)
+    }
+    var (first, rest) = (pool, pool)
+    (first.name, first.ranges) = (Self.firstPoolName, [range])
+    rest.ranges = pool.ranges.flatMap { $0.subtracting(range) }
+    return ValidatedConfiguration(pools: [first, rest], peers: bgpPeers)
   }
 
   mutating func makeAddress() -> IPAddress {
@@ -183,6 +193,8 @@ package struct SpeakerSimulation {
     return address
   }
 
+  static let firstPoolName = "first"
+  static let firstPoolRange = AddressRange("10.99.0.0/29")
   static let configurationSource = ConfigurationObject(
     reference: ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "Test", name: "test"))
 

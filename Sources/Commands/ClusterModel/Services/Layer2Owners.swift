@@ -97,6 +97,7 @@ extension ClusterSnapshot {
     var snapshot = ServiceSnapshot(
       info.key, info, endpoints: endpoints ?? .none, configuration: configuration,
       loadBalancerClass: info.loadBalancerClass)
+    snapshot.applySharingGroups(sharingGroups, in: view)
     snapshot.applySharingRanks(sharingRanks)
     return snapshot
   }
@@ -108,6 +109,21 @@ extension ClusterSnapshot {
       && info.addresses.contains {
         configuration.pool(containing: $0)?.extensions.allowsLocalSharing == true
       }
+  }
+
+  /// Computes ``sharingGroups`` as the speakers do.
+  package mutating func groupSharedAddresses(of services: [Service]) {
+    let handledClass = loadBalancerClass.flatMap { $0.isEmpty ? nil : $0 }
+    var holders: [IPAddress: [EligibleService]] = [:]
+    for info in services.map({ ServiceInfo($0) }) where info.loadBalancerClass == handledClass {
+      guard
+        let service = try? EligibleService(
+          info, loadBalancerClass: handledClass, configuration: configuration)
+      else { continue }
+      for address in service.addresses { holders[address, default: []].append(service) }
+    }
+    sharingGroups = SharingGroup.groups(containing: holders.keys) { holders[$0] ?? [] }
+      .compactMapValues(\.self)
   }
 
   /// Computes ``sharingRanks`` as the speakers do.

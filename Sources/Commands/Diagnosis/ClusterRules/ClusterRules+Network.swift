@@ -1,3 +1,4 @@
+import Announcement
 import ClusterConfiguration
 import ClusterModel
 import KubernetesAPI
@@ -17,6 +18,33 @@ extension ClusterRules {
           + services.map { "\($0)" }.alsoAffectedSuffix,
         advice: [explainAdvice(for: services[0])], affects: services.map { .service($0) },
         dependsOn: [.gossip])
+    }
+  }
+
+  /// Reports the shared addresses whose Services are announced by different nodes.
+  func sharedAddressOwnerProblems() -> [Finding] {
+    var rowsByAddress: [IPAddress: [ServiceInventory.Row]] = [:]
+    for row in services where row.layer2Owners.count == 1 {
+      // After a move, the Services' status objects do not change at the same time.
+      guard row.announcementAge ?? Layer2Owners.convergenceTime >= Layer2Owners.convergenceTime,
+        ServiceInfo(row.service).hasSharingAnnotation
+      else { continue }
+      for address in row.addresses { rowsByAddress[address, default: []].append(row) }
+    }
+    let contested = rowsByAddress.filter { Set($0.value.flatMap(\.layer2Owners)).count > 1 }
+    let advice: Advice =
+      cluster.speakerIdentities.upstreamNodes.isEmpty
+      ? commands.checkGossipAdvice
+      : .nextStep(
+        "upstream's speakers elect a node from each Service's first address: replace all of them, or give the Services the same addresses in the same order"
+      )
+    return contested.keys.sorted().groups { contested[$0]?.map(\.name) }.map { _, addresses in
+      let rows = contested[addresses[0]] ?? []
+      let nodes = Set(rows.flatMap(\.layer2Owners)).sorted()
+      return Finding(
+        .failed, .multipleOwners, .address("\(addresses[0])"),
+        "\(nodes.formattedList()) are announcing \(addresses.map(\.description).formattedList()) at the same time, for \(rows.subject)",
+        advice: [advice], affects: rows.map { .service($0.name) }, dependsOn: [.gossip])
     }
   }
 

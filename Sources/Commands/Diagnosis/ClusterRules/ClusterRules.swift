@@ -37,7 +37,7 @@ package struct ClusterRules {
       proxyProblems, annotationProblems, unhandledClassProblems, nearlyFullPoolProblems,
       duplicateAddressProblems, pendingServiceProblems,
       proxyNameLabelProblems, lostSpeakerProblems, gossipPartitionProblems, multipleOwnerProblems,
-      addressConflictProblems,
+      sharedAddressOwnerProblems, addressConflictProblems,
       bgpSessionProblems, pathProblems, metricsProblems, platformProblems,
     ]
   }

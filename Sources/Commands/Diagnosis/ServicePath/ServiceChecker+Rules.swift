@@ -13,10 +13,8 @@ extension ServiceChecker {
     .documentationAddress, .sessionUnknown,
   ]
 
-  /// The failures of a pool that may affect only its other Services.
-  private static let sharedFailures: Set<FindingReason?> = [
-    .poolsFull, .quarantined, .familyNotCarried,
-  ]
+  /// The failures of a pool that affect only the Services that wait for an address.
+  private static let allocationFailures: Set<FindingReason?> = [.poolsFull, .quarantined]
 
   /// Returns the checks with the findings of `status` about the Service, its address and its pool. Findings about its
   /// advertisements, sessions and nodes are warnings, because the checks fail if none of those works.
@@ -137,7 +135,10 @@ extension ServiceChecker {
     if finding.reason == .outsideSubnet, isOutsideNodeSubnets, wasTested {
       finding.headline = "its address is outside the nodes' subnets"
     }
-    if finding.state == .failed, Self.sharedFailures.contains(finding.reason) {
+    if Self.allocationFailures.contains(finding.reason) {
+      finding.state = .warning
+    } else if finding.state == .failed, finding.reason == .familyNotCarried {
+      // The failure may affect only the pool's other Services.
       finding.state = .warning
       finding.headline = finding.message
     }
@@ -184,7 +185,8 @@ extension Finding {
   fileprivate func shows(_ finding: Finding) -> Bool {
     // Different objects can be invalid or suspicious at the same time.
     let isGeneric = [.objectRejected, .likelyMistake, .outsideSubnet].contains(finding.reason)
-    return subject == .servicePath && reason == finding.reason && !isGeneric
+    return reason == finding.reason
+      && (subject == .servicePath && !isGeneric || message == finding.message)
   }
 }
 

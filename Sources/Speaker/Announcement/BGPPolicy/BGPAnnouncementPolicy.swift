@@ -8,7 +8,7 @@ package import NetworkAddresses
 /// if they are known to be better: it is being drained, or it has just returned and has not passed its probes.
 /// For an address that is shared with `localSharing`, it also defers to nodes with better ``SharingRanks``.
 /// `maxNextHops` then keeps the first nodes in the layer 2 election order, which is the same on all speakers. A node
-/// without a BGP session replaces no other node.
+/// without a BGP session, or without part of its BGP configuration, replaces no other node.
 package struct BGPAnnouncementPolicy: Sendable, Hashable {
   /// The name of the node that the decisions apply to.
   package var node: String
@@ -139,7 +139,9 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
     _ cluster: ClusterView
   ) -> Bool {
     !service.lacksPeer(for: advertisement, on: cluster.nodes[name])
-      && cluster.nodes[name]?.metadata?.flags.contains(.bgpSessionsDown) != true
+      && cluster.nodes[name]?.metadata?.flags.isDisjoint(with: [
+        .bgpSessionsDown, .incompleteRoutes,
+      ]) != false
   }
 
   // MARK: Deferring to other nodes

@@ -65,10 +65,18 @@ package struct AddressOwners: Sendable {
   struct ServiceEntry: Hashable {
     /// The Service's address groups. All addresses in a group have the same owner.
     var addressGroups: [[IPAddress]]
+    /// See ``EligibleService/borrowedAddress``.
+    var borrowedAddress: IPAddress?
     var constraints: PlacementConstraints
 
     /// The first address of each group, which identifies the group.
     var groupKeys: [IPAddress] { addressGroups.compactMap(\.first) }
+
+    /// Returns a record's term for a group, or nil if the record does not claim the group.
+    func term(of key: IPAddress, in record: Record) -> Int64? {
+      guard let terms = record.terms else { return 0 }
+      return key == borrowedAddress ? terms.values.max() : terms[key]
+    }
   }
 
   /// The name of the local node.
@@ -108,7 +116,7 @@ package struct AddressOwners: Sendable {
     let service = try? snapshot.eligibility.get()
     let new = service.flatMap { $0.recordsOwners ? $0 : nil }.map { service in
       ServiceEntry(
-        addressGroups: service.addressGroups,
+        addressGroups: service.addressGroups, borrowedAddress: service.borrowedAddress,
         constraints: PlacementConstraints(service, snapshot.endpoints, cluster))
     }
     let old = entries[snapshot.key]
@@ -211,7 +219,7 @@ package struct AddressOwners: Sendable {
     }
     for service in servicesByAddress[address] ?? [] {
       for record in recordsByService[service] ?? [] {
-        guard let term = record.terms.map({ $0[address] }) ?? 0 else { continue }
+        guard let term = entries[service]?.term(of: address, in: record) else { continue }
         consider(record.node, term, record.successors[address])
       }
     }
@@ -254,7 +262,9 @@ package struct AddressOwners: Sendable {
       guard let term = acquiredTerms[key] ?? (last?.node == localNode ? last?.term : nil) else {
         continue
       }
-      for address in group { terms[address] = term }
+      for address in group where address != entries[service]?.borrowedAddress {
+        terms[address] = term
+      }
     }
     return terms
   }
@@ -262,7 +272,7 @@ package struct AddressOwners: Sendable {
   /// Returns whether a record is outdated because its node no longer owns any of the addresses that it claims.
   package func isOutdated(_ record: Record, for service: NamespacedName) -> Bool {
     (entries[service]?.groupKeys ?? []).allSatisfy { key in
-      guard record.terms?[key] != nil || record.terms == nil else { return true }
+      guard entries[service]?.term(of: key, in: record) != nil else { return true }
       return latestRecord(of: key).map { $0.node != record.node } ?? true
     }
   }
@@ -312,7 +322,7 @@ package struct AddressOwners: Sendable {
           of: names, cluster, policy, cache: &eligibleNodes)
       else { continue }
       if let holder = recordedOwner(of: address, among: eligible.all) {
-        loads[holder, default: 0] += 1
+        loads[holder, default: 0] += entry.constraints.load
         if entry.addressGroups.count > 1 { siblingOwners[name, default: []].insert(holder) }
       } else {
         unowned[entry.constraints, default: []].append(address)
@@ -324,22 +334,25 @@ package struct AddressOwners: Sendable {
       }
       for (address, holder) in colocatedAddresses(entry, eligible) {
         movingAddresses.insert(address)
-        loads[holder, default: 0] -= 1
+        loads[holder, default: 0] -= entry.constraints.load
         unowned[entry.constraints, default: []].append(address)
       }
     }
     // Assign the addresses with the fewest eligible nodes first.
     let groups = unowned.map { constraints, addresses in
-      (nodes: eligibleNodes[constraints]?.preferredNodes ?? [], addresses: addresses.sorted())
+      (
+        nodes: eligibleNodes[constraints]?.preferredNodes ?? [], addresses: addresses.sorted(),
+        load: constraints.load
+      )
     }.sorted { ($0.nodes.count, $0.addresses[0]) < ($1.nodes.count, $1.addresses[0]) }
-    for (nodes, addresses) in groups {
+    for (nodes, addresses, load) in groups {
       var distributor = AddressDistributor(addresses.count, to: nodes, loads: loads)
       for address in addresses {
         let name = servicesByAddress[address]?.first
         let avoided = name.flatMap { siblingOwners[$0] } ?? []
         guard let node = distributor.assign(address, avoiding: avoided) else { break }
         pendingOwners[address] = node
-        loads[node, default: 0] += 1
+        loads[node, default: 0] += load
         if let name, (entries[name]?.addressGroups.count ?? 0) > 1 {
           siblingOwners[name, default: []].insert(node)
         }
@@ -398,6 +411,11 @@ package struct AddressOwners: Sendable {
   }
 }
 
+extension PlacementConstraints {
+  /// How much an address adds to its owner's load. All speakers must count the same addresses.
+  fileprivate var load: Int { unconfiguredNodes.isEmpty ? 1 : 0 }
+}
+
 extension EligibleService {
   /// Whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
   package var recordsOwners: Bool {
@@ -410,8 +428,12 @@ extension EligibleService {
   /// first address.
   ///
   /// Addresses are paired by position: the first IPv4 address with the first IPv6 address, the second with the
-  /// second, and so on. A Service with one address per family therefore has a single group.
+  /// second, and so on. A Service with one address per family therefore has a single group, which starts with
+  /// its ``primaryAddress``.
   var addressGroups: [[IPAddress]] {
+    guard sharingGroup == nil else {
+      return [[primaryAddress] + addresses.filter { $0 != primaryAddress }]
+    }
     guard info.hasMultipleAddresses else { return [addresses] }
     var addressGroups: [[IPAddress]] = []
     var counts: [AddressFamily: Int] = [:]

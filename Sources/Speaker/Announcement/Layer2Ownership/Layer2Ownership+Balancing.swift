@@ -51,10 +51,10 @@ extension Layer2Ownership {
     }
     switch outcome {
     case .announced(let announcement):
-      owners.acquire(announcement.addresses)
+      owners.acquire(snapshot.sharedElectionAddresses ?? announcement.addresses)
       owners.release(announcement.otherOwners.keys)
     case .withheld(.ownedByOtherNode), .withheld(.noMatchingAdvertisement), .yielded:
-      owners.release(snapshot.info?.addresses ?? [])
+      owners.release(snapshot.sharedElectionAddresses ?? snapshot.info?.addresses ?? [])
     case .withheld, .interfacesMissing: break
     }
     return servicesWithRecordedOwners.insert(snapshot.key).inserted

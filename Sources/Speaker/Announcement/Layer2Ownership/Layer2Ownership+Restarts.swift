@@ -56,7 +56,8 @@ extension Layer2Ownership {
         let owner = isRecorded
           ? owners.owner(of: key, among: election.nodes)
           : Layer2Election.leader(
-            of: key, among: election.candidates.filter { speaker($0.node).isInTransition }),
+            of: service.primaryAddress,
+            among: election.candidates.filter { speaker($0.node).isInTransition }),
         owner != policy.node, speaker(owner).isInTransition
       else { continue }
       let macAddresses = cluster.nodes[owner]?.metadata.map(interfaces.macAddresses) ?? [:]
@@ -90,7 +91,7 @@ extension Layer2Ownership {
           interfaces: interfaces)
         return [:]
       }
-      for address in group where !mustProbe && hasMACAddress {
+      for address in group where !mustProbe && hasMACAddress && address != service.borrowedAddress {
         proxied[address] = ProxiedAddress(
           owner: owner, macAddresses: macAddresses, interfaces: announcement.settings.interfaces)
       }

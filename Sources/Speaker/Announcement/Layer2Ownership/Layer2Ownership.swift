@@ -139,7 +139,8 @@ package struct Layer2Ownership: Sendable {
     }
     if let announcement = outcome.announcement,
       let rival = splitBrainResolver.rival(
-        of: policy.node, for: announcement.addresses, candidates: election?.nodes ?? [],
+        of: policy.node, for: snapshot.sharedElectionAddresses ?? announcement.addresses,
+        candidates: election?.nodes ?? [],
         hasOutdatedRecords: owners.hasOutdatedRecords(for: key),
         hasYielded: previous?.watchedAddresses.isEmpty == false, in: cluster, now: now)
     {

@@ -43,7 +43,8 @@ struct SplitBrainResolver: Sendable {
   /// Otherwise, the election order decides. If the other node does not follow the order, this node gives way too.
   ///
   /// A node that is cut off from gossip suspects the other members only one by one. While it suspects any of them, it
-  /// therefore also gives way to a member that keeps answering.
+  /// therefore also gives way to a member that keeps answering. A node that lacks an advertisement may not count a
+  /// member as a candidate, so it gives way to any member that has the configuration.
   ///
   /// - Parameters:
   ///   - hasOutdatedRecords: Whether gossip shows that this node has missed changes of the recorded owners. It then
@@ -65,7 +66,9 @@ struct SplitBrainResolver: Sendable {
       if hasYielded, node.gossip?.isMissing == true, node.hasReadyPod { return true }
       guard node.isPartitioned else {
         guard node.gossip?.isConnected == true else { return false }
+        let unconfigured = cluster.unconfiguredNodes(for: addresses)
         return hasOutdatedRecords
+          || unconfigured.contains(localNode) && !unconfigured.contains(name)
           || isPersistent && cluster.nodes.values.contains { $0.gossip == .suspected }
       }
       if candidates.contains(name) { return true }

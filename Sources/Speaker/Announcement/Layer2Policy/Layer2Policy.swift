@@ -116,6 +116,7 @@ package struct Layer2Policy: Sendable, Hashable {
         rejections?[name] = hasEndpoint ? .sharedAddressElsewhere : .noLocalEndpoint
       }
     }
+    prefer(over: .incompleteConfiguration) { !constraints.unconfiguredNodes.contains($0) }
     if cluster.extensions.contains(.ranking) {
       if let holder = constraints.holder { prefer(over: .addressOfOtherNode) { $0 == holder } }
       let reach = Dictionary(
@@ -246,7 +247,7 @@ private struct Placement {
     let nodes = cachedElection?.nodes ?? Set(candidates.map(\.node))
     for group in service.addressGroups {
       guard let key = group.first, let owner = owners.owner(of: key, among: nodes) else { continue }
-      for address in group { otherOwners[address] = owner }
+      for address in group where address != service.borrowedAddress { otherOwners[address] = owner }
     }
     addresses = service.addresses.filter { otherOwners[$0] == node }
     if addresses.isEmpty {

@@ -14,17 +14,20 @@ struct PlacementConstraints: Hashable {
   let advertisements: [ConfiguredL2Advertisement]
   /// The node that has one of the addresses as its own.
   let holder: String?
+  /// The nodes whose speaker lacks some of the configuration for the addresses.
+  let unconfiguredNodes: Set<String>
   let network: ClusterView.Network
   let traffic: Set<TrafficClass>
 
   init(_ service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView) {
     pool = service.pool.name
-    families = Set(service.addresses.map(\.family))
+    families = Set(service.electionAddresses.map(\.family))
     endpointNodes = service.info.hasLocalTrafficPolicy ? endpoints.nodes : nil
     sharingRanks = service.sharingRanks
     advertisements = service.l2Advertisements
     holder = cluster.holder(of: service)
-    network = cluster.network(of: service.addresses)
+    unconfiguredNodes = cluster.unconfiguredNodes(for: service.electionAddresses)
+    network = cluster.network(of: service.electionAddresses)
     traffic = service.trafficClasses(in: cluster)
   }
 

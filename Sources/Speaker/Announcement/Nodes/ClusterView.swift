@@ -25,6 +25,8 @@ package struct ClusterView: Sendable, Hashable {
   package var defaultDrainOn: Set<DrainTrigger> = []
   /// The network of each subnet that members are attached to, keyed by prefix length.
   private var subnets: [Int: [CIDRBlock: Network]] = [:]
+  /// The ``SpeakerMetadata/unconfiguredRanges`` of the members that have any.
+  private var unconfiguredRanges: [String: [AddressRange]] = [:]
 
   /// - Parameter members: The nodes whose speaker is running.
   package init(
@@ -53,6 +55,10 @@ package struct ClusterView: Sendable, Hashable {
       .filter { $0.isMember && ($0.speaker != .unreachable || $0.metadata != nil) }.map(\.metadata)
     extensions = published.reduce(.supported) { $0.intersection($1?.capabilities ?? []) }
     if published.allSatisfy({ $0?.handover != nil }) { extensions.insert(.connectionHandover) }
+    unconfiguredRanges = nodes.compactMapValues {
+      $0.isMember ? $0.metadata?.unconfiguredRanges : nil
+    }
+    .filter { !$0.value.isEmpty && extensions.contains(.configurationGaps) }
     subnets = [:]
     for interface in published.lazy.flatMap({ $0?.interfaces ?? [] })
     where !interface.families.isEmpty {
@@ -62,6 +68,15 @@ package struct ClusterView: Sendable, Hashable {
         subnets[subnet.prefixLength, default: [:]][subnet, default: Network()].formUnion(network)
       }
     }
+  }
+
+  /// Returns the members that lack layer 2 configuration for any of the addresses.
+  func unconfiguredNodes(for addresses: [IPAddress]) -> Set<String> {
+    guard !unconfiguredRanges.isEmpty else { return [] }
+    return Set(
+      unconfiguredRanges.filter { _, ranges in
+        ranges.contains { addresses.contains(where: $0.contains) }
+      }.keys)
   }
 
   /// Returns the network of some addresses. It is empty if no member has a subnet that contains one of them.
@@ -91,7 +106,7 @@ package struct ClusterView: Sendable, Hashable {
 
   /// Returns the node that has one of a Service's addresses as its own Node address, if any.
   func holder(of service: EligibleService) -> String? {
-    service.addresses.lazy.compactMap { nodeAddresses[$0] }.first
+    service.electionAddresses.lazy.compactMap { nodeAddresses[$0] }.first
   }
 
   /// Returns the states that would drain a node.

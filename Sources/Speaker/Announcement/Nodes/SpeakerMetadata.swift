@@ -15,6 +15,7 @@ package import NetworkAddresses
 /// | 4 | one interface: flags (1: IPv4, 2: IPv6, 4 and 8: that family is interrupted), MAC address, name, number of links, and each link's address and prefix length |
 /// | 5 | ``latestTakeover``: the address and the term (8 bytes) |
 /// | 6 | ``drainOn``: the index of each trigger (1 byte) |
+/// | 7 | one of ``unconfiguredRanges``: its first and its last address |
 ///
 /// Names, addresses and lists of classes have a one-byte length prefix. Numbers are big-endian.
 package struct SpeakerMetadata: Sendable, Hashable {
@@ -34,9 +35,14 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let connectionHandover = Capabilities(rawValue: 8)
     /// The speaker probes Services through other nodes while it postpones a move.
     package static let serviceProbes = Capabilities(rawValue: 16)
+    /// The speaker avoids electing a node for its ``SpeakerMetadata/unconfiguredRanges``.
+    package static let configurationGaps = Capabilities(rawValue: 32)
+    /// The speaker holds one election for each ``SharingGroup``.
+    package static let sharingGroups = Capabilities(rawValue: 64)
     /// The capabilities that a speaker of this version can publish.
     package static let supported: Capabilities = [
-      .ranking, .balancedOwnership, .gracefulRestart, .serviceProbes,
+      .ranking, .balancedOwnership, .gracefulRestart, .serviceProbes, .configurationGaps,
+      .sharingGroups,
     ]
   }
 
@@ -59,6 +65,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let bgpSessionsDown = Flags(rawValue: 32)
     /// The list of interfaces is incomplete, so the node is assumed to have any interface that is not listed.
     package static let unknownInterfaces = Flags(rawValue: 64)
+    /// The speaker lacks the configuration for some of its routes.
+    package static let incompleteRoutes = Flags(rawValue: 128)
   }
 
   /// An interface on which the speaker can announce.
@@ -101,7 +109,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
 
   private enum Field: UInt8 {
     case state = 1
-    case report, handover, interface, takeover, drainOn
+    case report, handover, interface, takeover, drainOn, unconfiguredRange
   }
 
   package var capabilities: Capabilities
@@ -118,6 +126,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
   package var handover: HandoverStatus?
   /// The states that drain this node. They are published so that all speakers agree while a change is rolled out.
   package var drainOn: Set<DrainTrigger> = []
+  /// The addresses for which the speaker lacks some of the layer 2 configuration. There are few, so they always fit.
+  package var unconfiguredRanges: [AddressRange] = []
 
   package init(capabilities: Capabilities = .supported, interfaces: [Interface] = []) {
     self.capabilities = capabilities
@@ -162,6 +172,10 @@ package struct SpeakerMetadata: Sendable, Hashable {
     var fields = handover.map { field(.handover, $0.encoded) } ?? []
     let triggers = DrainTrigger.allCases.enumerated().filter { drainOn.contains($0.element) }
     if !triggers.isEmpty { fields += field(.drainOn, triggers.map { UInt8($0.offset) }) }
+    for range in unconfiguredRanges {
+      fields += field(
+        .unconfiguredRange, range.first.bytes.lengthPrefixed + range.last.bytes.lengthPrefixed)
+    }
     // The state field takes four bytes.
     let capacity = Self.maximumSize - Self.magic.count - 4
     for interface in interfaces {
@@ -208,12 +222,17 @@ package struct SpeakerMetadata: Sendable, Hashable {
           reports[node, default: []].insert(TrafficClass(rawValue: traffic))
         }
       case .takeover:
-        guard let address = value.popLengthPrefixed().flatMap({ IPAddress(bytes: $0) }),
-          let term = value.popInteger(Int64.self)
-        else { return nil }
+        guard let address = value.popAddress(), let term = value.popInteger(Int64.self) else {
+          return nil
+        }
         latestTakeover = AddressOwners.Takeover(address: address, term: term)
       case .drainOn:
         drainOn = Set(value.compactMap { DrainTrigger.allCases.dropFirst(Int($0)).first })
+      case .unconfiguredRange:
+        guard let first = value.popAddress(), let last = value.popAddress(),
+          let range = AddressRange(first, last)
+        else { return nil }
+        unconfiguredRanges.append(range)
       case .handover:
         guard let status = HandoverStatus(consuming: &value) else { return nil }
         handover = status
@@ -270,11 +289,16 @@ extension ArraySlice<UInt8> {
   /// Removes a length byte and the field that follows it, and returns the field. Returns nil if it is truncated.
   mutating func popLengthPrefixed() -> Self? { popFirst().flatMap { popFirst(Int($0)) } }
 
+  /// Removes and returns an address with a length prefix. Returns nil if it is malformed.
+  fileprivate mutating func popAddress() -> IPAddress? {
+    popLengthPrefixed().flatMap { IPAddress(bytes: $0) }
+  }
+
   /// Removes a count and that many links, and returns the links. Returns nil if they are malformed.
   mutating func popLinks() -> [LinkAddress]? {
     guard let count = popFirst() else { return nil }
     let links = (0..<count).compactMap { _ -> LinkAddress? in
-      guard let address = popLengthPrefixed().flatMap({ IPAddress(bytes: $0) }) else { return nil }
+      guard let address = popAddress() else { return nil }
       return popFirst().flatMap { LinkAddress(address, prefixLength: Int($0)) }
     }
     return links.count == count ? links : nil

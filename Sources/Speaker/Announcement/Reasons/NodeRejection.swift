@@ -12,6 +12,8 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
   case excluded
   /// The Service has `externalTrafficPolicy: Local`, and the node has no ready endpoint.
   case noLocalEndpoint
+  /// The node's speaker has started without some of the Service's configuration, which other speakers have.
+  case incompleteConfiguration
   /// The node has none of the advertisements' interfaces, but other nodes do.
   case noInterface
   /// The node is not attached to the subnet of the Service's address, but other nodes are.
@@ -49,6 +51,11 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
       ReasonDescriptor(
         "noLocalEndpoint", bgp: "noLocalEndpoints",
         "the node has no ready endpoint and externalTrafficPolicy is Local", .useAllNodes)
+    case .incompleteConfiguration:
+      ReasonDescriptor(
+        "incompleteConfiguration",
+        "the node's speaker started while configuration for the address was invalid or unreadable",
+        .repairSpeaker)
     case .noInterface:
       ReasonDescriptor("noInterface", "the node has no interface to announce on", .repairNode)
     case .otherNetwork:

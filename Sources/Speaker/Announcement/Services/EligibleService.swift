@@ -12,7 +12,8 @@ package struct EligibleService: Sendable, Hashable {
   /// The addresses that belong to the pool, in the order of the status. Never empty. Entries from other controllers,
   /// such as hostnames or addresses outside all pools, are ignored.
   package var addresses: [IPAddress]
-  /// The first of ``addresses``, which determines the election result for all of them.
+  /// The address that determines the election result for all ``addresses``: the first of the `sharingGroup`, or else
+  /// the Service's own first address.
   package var primaryAddress: IPAddress
   /// The Service's ingress entries that belong to no pool.
   package var ignoredEntries: [String] = []
@@ -20,6 +21,9 @@ package struct EligibleService: Sendable, Hashable {
   var peers: [ConfiguredPeer]
   /// The ranks of the nodes if the Service shares its address with `Local` Services whose Pods are on other nodes.
   package internal(set) var sharingRanks: SharingRanks?
+
+  /// The group in which the Service is elected, or nil if no other Service has only some of its addresses.
+  var sharingGroup: SharingGroup?
 
   /// Checks that a Service is eligible, and throws the reason if it is not.
   ///

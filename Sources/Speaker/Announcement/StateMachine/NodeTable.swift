@@ -327,7 +327,9 @@ struct NodeTable: Sendable {
       (node.gossip, node.speaker) = (nil, state.isMember ? .running : .absent)
       node.hasReadyPod = state.hasReadyPod && !state.isMember
       node.isPartitioned = state.isPartitioned && !state.isMember
-      node.metadata?.flags.formIntersection([.bgpSessionsDown, .unknownInterfaces])
+      node.metadata?.flags.formIntersection([
+        .bgpSessionsDown, .incompleteRoutes, .unknownInterfaces,
+      ])
       node.metadata?.reports = [:]
       for index in (state.metadata?.interfaces ?? []).indices {
         node.metadata?.interfaces[index].interruptedFamilies = []

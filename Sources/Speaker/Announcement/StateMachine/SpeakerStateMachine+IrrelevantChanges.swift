@@ -16,7 +16,9 @@ extension SpeakerStateMachine {
 
   /// Returns whether a new configuration can affect a Service.
   func affectsServices(_ new: ValidatedConfiguration, unchangedPools: Set<String>) -> Bool {
-    guard new.peers == configuration.peers, gracePeriods.isEmpty else { return true }
+    guard new.peers == configuration.peers, gracePeriods.isEmpty,
+      completeness.affectedServices.isEmpty
+    else { return true }
     return servicesByAddress.keys.contains { address in
       let newPool = new.pool(containing: address)?.name
       guard let pool = configuration.pool(containing: address)?.name else { return newPool != nil }

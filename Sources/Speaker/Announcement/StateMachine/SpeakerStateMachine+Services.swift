@@ -23,6 +23,7 @@ extension SpeakerStateMachine {
       key, record?.info, endpoints: record?.endpoints ?? .none,
       configuration: gracePeriods[key]?.configuration ?? configuration,
       loadBalancerClass: settings.loadBalancerClass, servicesWithAddress: servicesWithAddress)
+    snapshot.applySharingGroups(sharingGroups, in: cluster)
     snapshot.applySharingRanks(sharingRanks)
     snapshot.drainTerminatingEndpoints(cluster: cluster, servicesWithAddress: servicesWithAddress)
     return snapshot
@@ -73,6 +74,9 @@ extension SpeakerStateMachine {
       effects.append(.addressReleased(address))
     }
     dirtyServices.insert(key)
+    if old?.info != info {
+      updateSharingGroups(of: (old?.info.addresses ?? []) + (info?.addresses ?? []))
+    }
     // A Service of another class is announced only while no other Service has its address.
     for address in (old?.info.addresses ?? []) + (info?.addresses ?? []) {
       dirtyServices.formUnion(
@@ -97,7 +101,32 @@ extension SpeakerStateMachine {
       },
       configuration: keys.compactMap { gracePeriods[$0]?.configuration }.first ?? configuration,
       loadBalancerClass: settings.loadBalancerClass)
-    if exchange(&sharingRanks[address], with: ranks) != ranks { dirtyServices.formUnion(keys) }
+    guard exchange(&sharingRanks[address], with: ranks) != ranks else { return }
+    for address in sharingGroups[address]?.addresses ?? [address] {
+      dirtyServices.formUnion(servicesByAddress[address])
+    }
+  }
+
+  mutating func updateAllSharingGroups() {
+    let shared = servicesByAddress.keys.filter { servicesByAddress[$0].count > 1 }
+    updateSharingGroups(of: shared + sharingGroups.keys)
+  }
+
+  /// Finds the groups of some addresses again, and marks the Services whose group has changed.
+  private mutating func updateSharingGroups(of addresses: [IPAddress]) {
+    let relevant = addresses.filter { servicesByAddress[$0].count > 1 || sharingGroups[$0] != nil }
+    let groups = SharingGroup.groups(containing: relevant) { address in
+      servicesByAddress[address].compactMap { key -> EligibleService? in
+        guard let info = services[key]?.info, info.loadBalancerClass == settings.loadBalancerClass
+        else { return nil }
+        return try? EligibleService(
+          info, loadBalancerClass: settings.loadBalancerClass,
+          configuration: gracePeriods[key]?.configuration ?? configuration)
+      }
+    }
+    for (address, group) in groups where exchange(&sharingGroups[address], with: group) != group {
+      dirtyServices.formUnion(servicesByAddress[address])
+    }
   }
 
   /// Records a Service that existed before this process started, so that it does not wait for kube-proxy.
@@ -112,6 +141,7 @@ extension SpeakerStateMachine {
     after changes: NodeTable.Changes, isFullPass: Bool, now: ContinuousClock.Instant
   ) {
     if isFullPass {
+      updateAllSharingGroups()
       for address in servicesByAddress.keys { updateSharingRanks(of: address) }
       layer2.resetElections(cluster)
       dirtyServices.formUnion(services.keys)

@@ -43,7 +43,8 @@ package struct SpeakerStateMachine: Sendable {
   }
 
   package enum Input: Sendable {
-    case configuration(ValidatedConfiguration)
+    /// The configuration, and the sources that are missing from it.
+    case configuration(ValidatedConfiguration, gaps: [ConfigurationGap] = [])
     /// All Nodes.
     case nodes([Node])
     /// The nodes whose speaker Pod has changed, with its readiness or nil if there is no Pod. The dictionary is nil if
@@ -91,6 +92,13 @@ package struct SpeakerStateMachine: Sendable {
     indirect case bgpChanged(NamespacedName, BGPAnnouncementTracker.Change)
     /// The routes of all Services have been set, so routers may discard stale ones.
     case completeInitialRoutes
+    /// The routes have been set, except for those that depend on missing sources. They must not replace the routes of a
+    /// previous speaker.
+    case acceptPartialRoutes(missing: [ConfigurationObject])
+    /// ``SpeakerStateMachine/isConfigurationComplete`` has become true.
+    case configurationCompleted
+    /// The result of ``SpeakerStateMachine/missingConfiguration(of:)`` has changed.
+    case missingConfigurationChanged(NamespacedName)
     /// The result of ``Layer2Ownership/desiredStatus(of:exists:now:)`` may have changed.
     case updateStatus(NamespacedName)
     /// Publish encoded ``SpeakerMetadata`` through gossip.
@@ -122,10 +130,11 @@ package struct SpeakerStateMachine: Sendable {
     package var isReport: Bool {
       switch self {
       case .layer2Changed, .bgpChanged, .updateStatus, .nodeFailed, .conflict, .interfacesOmitted,
-        .addressReleased, .shutdownBegan, .stopped:
+        .addressReleased, .shutdownBegan, .stopped, .missingConfigurationChanged:
         true
       case .layer2, .setPeers, .setRoutes, .completeInitialRoutes, .publish, .setFailureDetection,
-        .probe, .readProxyStatus, .wake, .nodesChanged, .poolsChanged, .shutdown:
+        .probe, .readProxyStatus, .wake, .nodesChanged, .poolsChanged, .shutdown,
+        .acceptPartialRoutes, .configurationCompleted:
         false
       }
     }
@@ -165,12 +174,13 @@ package struct SpeakerStateMachine: Sendable {
   var services: CompactDictionary<NamespacedName, ServiceRecord> = [:]
   var servicesByAddress = CompactMultimap<IPAddress, NamespacedName>()
   var sharingRanks: [IPAddress: SharingRanks] = [:]
+  var sharingGroups: [IPAddress: SharingGroup] = [:]
+  var completeness = Completeness()
   /// The Services to reconcile before the current input has been handled.
   var dirtyServices: Set<NamespacedName> = []
   var effects: [Effect] = []
   var needsFullPass = false
   private var hasMembership = false
-  private var hasCompletedRoutes = false
   var timers: CompactDictionary<Timer, ContinuousClock.Instant> = [:]
   private var wakeTime: ContinuousClock.Instant?
   /// The time since which each of ``NodeTable/silentNodes`` has been silent.
@@ -233,7 +243,9 @@ package struct SpeakerStateMachine: Sendable {
     case .terminate(let isPodDeleted): terminate(isPodDeleted: isPodDeleted, now: now)
     case .workload(let workload): beginShutdown(workload, now: now)
     case .leftGossip: break
-    case .configuration(let new): setConfiguration(new, now: now)
+    case .configuration(let new, let gaps):
+      setConfiguration(new, now: now)
+      setGaps(gaps)
     case .nodes(let nodes):
       table.setNodes(nodes) { [configuration] in configuration.treatsAlike($0, $1) }
     case .speakerPods(let pods):
@@ -311,11 +323,14 @@ package struct SpeakerStateMachine: Sendable {
     localNode.start(
       awaitsProbes: cluster.extensions.contains(.serviceProbes) && table.hasEstablishedPeer,
       nodes: cluster.nodes, now: now)
+    needsFullPass = true
+    updateAffectedServices()
     publishMetadata(now: now)
     _ = table.takeChanges()
+    updateAllSharingGroups()
     for key in services.keys.sorted() { registerInitialService(key, now: now) }
     layer2.finishInitialSync()
-    (hasStarted, needsFullPass) = (true, true)
+    hasStarted = true
   }
 
   // MARK: Propagating changes
@@ -323,6 +338,7 @@ package struct SpeakerStateMachine: Sendable {
   private mutating func propagateChanges(now: ContinuousClock.Instant) {
     // Probe results and node states depend on each other, so repeat until neither changes.
     repeat {
+      if hasStarted { updateAffectedServices() }
       publishMetadata(now: now)
       let oldPeers = table.peers
       let changes = table.takeChanges()
@@ -345,10 +361,7 @@ package struct SpeakerStateMachine: Sendable {
       let nodes = affectsAllNodes ? Set(cluster.nodes.keys).union(prober.nodes) : changes.nodes
       updateChecks(of: nodes, returns: changes.returns, now: now)
     } while true
-    if hasStarted, !hasCompletedRoutes, !localNode.metadata.flags.contains(.awaitingProbes) {
-      hasCompletedRoutes = true
-      effects.append(.completeInitialRoutes)
-    }
+    reportCompleteness()
     if let request = syncGate.beginRequest(now: now) { effects.append(.readProxyStatus(request)) }
     if let time = syncGate.nextRequestTime { setTimer(.proxy, at: time) }
     effects += prober.takeDueProbes(now: now).map(Effect.probe)

@@ -24,11 +24,11 @@ package struct TrafficClass: Sendable, Hashable {
 }
 
 extension EligibleService {
-  /// Returns the classes that an announcing node should serve. Services that share their first address must elect the
+  /// Returns the classes that an announcing node should serve. Services that share an address must elect the
   /// same node, so their other addresses do not count.
   func trafficClasses(in cluster: ClusterView) -> Set<TrafficClass> {
     Set(
-      (info.hasSharingAnnotation ? [primaryAddress] : addresses).map {
+      (info.hasSharingAnnotation || sharingGroup != nil ? [primaryAddress] : addresses).map {
         TrafficClass(of: $0, self, cluster)
       })
   }

@@ -12,11 +12,11 @@ package struct AdvertisedPeerTracker: Sendable {
   private var peersByService: CompactDictionary<NamespacedName, Set<String>> = [:]
   /// When each disconnected peer's session went down.
   private var downSince: [String: ContinuousClock.Instant] = [:]
-  /// When the sessions were started. For ``sessionDownGracePeriod`` after this time, a Service is reported only once
-  /// a peer has received its routes, and so has every peer that the previous speaker reported.
-  private var start: ContinuousClock.Instant
+  /// When the backend received all routes, or nil until then. Until ``sessionDownGracePeriod`` after this time, a Service
+  /// is reported only once a peer has received its routes, and so has every peer that the previous speaker reported.
+  package var start: ContinuousClock.Instant?
 
-  package init(start: ContinuousClock.Instant) {
+  package init(start: ContinuousClock.Instant? = nil) {
     self.start = start
   }
 
@@ -58,7 +58,7 @@ package struct AdvertisedPeerTracker: Sendable {
 
   /// Returns whether the sessions may still be starting, during which the peers in stored statuses are awaited.
   package func isStarting(now: ContinuousClock.Instant) -> Bool {
-    now - start < Self.sessionDownGracePeriod
+    start.map { now - $0 < Self.sessionDownGracePeriod } ?? true
   }
 
   /// Returns whether a ``sessionDownGracePeriod`` is still running, in which case the listed peers may change without

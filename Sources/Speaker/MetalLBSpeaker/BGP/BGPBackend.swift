@@ -26,7 +26,7 @@ protocol BGPBackend: Sendable {
   func bfdChanged(peer: String, to change: PathChange)
   /// Signals that the routes of every Service have been set.
   func completeInitialRoutes()
-  /// Signals that all routes have been set except for those that depend on unreadable configuration. They may be
+  /// Signals that all routes have been set except for those that depend on missing configuration. They may be
   /// announced, but must not replace the routes of a previous speaker.
   func acceptPartialRoutes()
   /// Returns the peers that each Service is advertised to. A peer counts if at least one of the Service's routes is

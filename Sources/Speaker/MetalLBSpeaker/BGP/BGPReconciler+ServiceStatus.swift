@@ -87,7 +87,7 @@ extension BGPReconciler {
     func desiredStatus(of service: NamespacedName)
       -> NodeStatusWriter<ServiceBGPStatus>.DesiredStatus
     {
-      let isComplete = reconciler.core.configurationComplete.isOpen
+      let isComplete = reconciler.hasAllRoutes
       let (isShuttingDown, isAnnounced) = reconciler.core.read {
         ($0.shutdownReason != nil, $0.bgp[service].map { $0.announcement != nil })
       }

@@ -18,7 +18,7 @@ extension BGPReconciler {
     func desiredStatus(of subject: BGPSessionKey)
       -> NodeStatusWriter<BGPSessionState>.DesiredStatus
     {
-      let isComplete = reconciler.core.configurationComplete.isOpen
+      let isComplete = reconciler.hasAllRoutes
       guard let peer = reconciler.peers.first(where: { $0.sessionKey == subject }) else {
         return isComplete ? .absent : .unknown
       }

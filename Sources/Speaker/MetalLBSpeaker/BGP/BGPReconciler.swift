@@ -44,7 +44,7 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
 
     /// The Services whose `nodeAssigned` event is delayed until a peer has been sent one of their routes.
     var servicesAwaitingNodeAssignedEvent: Set<NamespacedName> = []
-    var advertisedPeers: AdvertisedPeerTracker
+    var advertisedPeers = AdvertisedPeerTracker()
     var advertisedPeersSchedule = AdvertisedPeersSchedule()
     var statusLimit = ServiceBGPStatusLimit()
 
@@ -53,7 +53,7 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
   }
 
   let queue: WorkQueue<Key>
-  let state: Mutex<State>
+  let state = Mutex(State())
   let backend: any BGPBackend
   /// The BFD daemon, or nil if the backend runs BFD itself.
   let bfdDaemon: BFDDaemon?
@@ -115,8 +115,6 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
       sessionStateWriter = statuses.makeWriter(for: sessionCache)
       statusInformers = [sessionCache.informer, serviceStatusCache.informer]
     }
-
-    state = Mutex(State(advertisedPeers: AdvertisedPeerTracker(start: time.now)))
   }
 
   var backgroundServices: [any ServiceLifecycle.Service] {
@@ -138,8 +136,13 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
     return .done
   }
 
+  /// Whether the backend has all peers and routes, so that the previous speaker's status objects may be deleted.
+  var hasAllRoutes: Bool { state.withLock { $0.advertisedPeers.start != nil } }
+
   func completeInitialRoutes() {
     backend.completeInitialRoutes()
+    let now = time.now
+    state.withLock { $0.advertisedPeers.start = now }
     startStatusWriters()
     serviceStatusWriter.scheduleExistingObjects()
     sessionStateWriter?.scheduleExistingObjects()

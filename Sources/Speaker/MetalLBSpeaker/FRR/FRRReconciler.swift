@@ -18,7 +18,7 @@ import Timekeeping
 /// ```
 ///
 /// FRR keeps its configuration while no speaker is running. A new speaker therefore waits until its first configuration
-/// is complete before applying it, so that sessions stay up. If part of it is unreadable, the rest is applied only to an
+/// is complete before applying it, so that sessions stay up. If part of it is missing, the rest is applied only to an
 /// FRR without peers.
 final class FRRReconciler: Reconciler, BGPBackend {
   enum Key: Hashable, Sendable {

@@ -38,10 +38,15 @@ final class HandoverReconciler: Reconciler {
     var rules = Rules()
   }
 
+  struct CoveredService: Equatable {
+    var addresses: [IPAddress]
+    var tcpPort: UInt16?
+  }
+
   /// State owned by the ``Key/tables`` worker, which modifies a copy without holding the lock.
   struct Rules {
     /// The Services that this installation may announce from any node.
-    var services: [NamespacedName: EligibleService] = [:]
+    var services: [NamespacedName: CoveredService] = [:]
     var announcedServices: Set<NamespacedName> = []
     var peers = HandoverPeers()
     var probedLinks = ProbedLinks()
@@ -233,7 +238,12 @@ final class HandoverReconciler: Reconciler {
     }
     var hasChanges = view != rules.lastView
     for key in keys {
-      let service = try? core.snapshot(of: key).eligibility.get()
+      let service = core.read { machine -> CoveredService? in
+        let addresses = machine.announceableAddresses(of: key)
+        guard !addresses.isEmpty else { return nil }
+        return CoveredService(
+          addresses: addresses, tcpPort: machine.snapshot(of: key).info?.ports.tcp)
+      }
       let isAnnounced = service != nil && core.isAnnounced(key)
       guard rules.services[key] != service || rules.announcedServices.contains(key) != isAnnounced
       else {
@@ -257,7 +267,7 @@ final class HandoverReconciler: Reconciler {
     rules.tcpPorts = [:]
     for service in services.values {
       for address in service.addresses where rules.serviceAddresses.contains(address) {
-        if let port = service.info.ports.tcp { rules.tcpPorts[address] = port }
+        if let port = service.tcpPort { rules.tcpPorts[address] = port }
       }
     }
     let addresses = Set(rules.announcedServices.flatMap { services[$0]?.addresses ?? [] })

@@ -1,3 +1,4 @@
+import Announcement
 import ClusterConfiguration
 import ControllerRuntime
 import HostRules
@@ -57,12 +58,13 @@ final class HostRulesReconciler: Reconciler {
 
   private func updateHostRules(for key: NamespacedName) {
     guard core.view != nil else { return }
-    let service = nftables.informers.services.store.lookup(key).ifPresent.flatMap { service in
+    var service = nftables.informers.services.store.lookup(key).ifPresent.flatMap { service in
       HostedService(
         service, core.snapshot(of: key), isAnnounced: core.isAnnounced(key),
         node: node)
     }
-    state.withLock { $0.rules.update(service, of: key, now: time.now) }
+    service?.mayHaveInheritedRoutes = core.read { $0.missingConfiguration(of: key).contains(.bgp) }
+    state.withLock { [service] in $0.rules.update(service, of: key, now: time.now) }
     if core.started.isOpen { queue.add(.table) }
   }
 

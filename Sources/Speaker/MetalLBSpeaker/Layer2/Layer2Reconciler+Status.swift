@@ -18,9 +18,14 @@ extension Layer2Reconciler: NodeStatusSource {
 
   func desiredStatus(of service: NamespacedName) -> NodeStatusWriter<ServiceL2Status>.DesiredStatus
   {
-    let (status, conflicts, addresses) = core.layer2Status(
-      of: service, mayExist: !informers.services.store.lookup(service).isAbsent,
-      hasRecord: statusCache.objects(for: service).contains(where: \.recordsOwners), now: time.now)
+    let (now, mayExist) = (time.now, !informers.services.store.lookup(service).isAbsent)
+    let hasRecord = statusCache.objects(for: service).contains(where: \.recordsOwners)
+    let (status, conflicts, addresses) = core.read {
+      (
+        $0.desiredLayer2Status(of: service, exists: mayExist, hasRecord: hasRecord, now: now),
+        $0.layer2.conflicts(of: service, now: now), $0.layer2.addresses(of: service)
+      )
+    }
     switch status {
     case .announced(let announcement, let terms):
       return .present(
@@ -67,10 +72,12 @@ extension Layer2Reconciler: NodeStatusSource {
   func cleanupAction(
     for object: ServiceL2Status, subject service: NamespacedName
   ) -> NodeStatusWriter<ServiceL2Status>.CleanupAction {
-    let isComplete = core.configurationComplete.isOpen
-    guard core.read({ $0.layer2.owners.recordsOwners(for: service) }) else {
-      // The record may be for a pool or an advertisement that this speaker cannot read.
-      return object.recordsOwners && !isComplete ? .checkLater : .delete
+    let (recordsOwners, missing) = core.read {
+      ($0.layer2.owners.recordsOwners(for: service), $0.missingConfiguration(of: service))
+    }
+    guard recordsOwners else {
+      // The record may be for an advertisement that this speaker lacks.
+      return object.recordsOwners && missing.contains(.layer2) ? .checkLater : .delete
     }
     guard let record = AddressOwners.Record(object) else { return .checkLater }
     guard core.read({ $0.layer2.owners.isOutdated(record, for: service) }) else {
@@ -95,34 +102,6 @@ extension Layer2Reconciler: NodeStatusSource {
   func didLoseAccess() { core.submit(.statusAccess(false)) }
 
   func didGainAccess() { core.submit(.statusAccess(true)) }
-}
-
-extension SpeakerCore {
-  /// Returns what a Service's status object should say. An object stays if the Service's pool or advertisement may be
-  /// among the unreadable objects.
-  ///
-  /// - Parameter hasRecord: Whether one of the Service's status objects records owners.
-  func layer2Status(
-    of service: NamespacedName, mayExist: Bool, hasRecord: @autoclosure () -> Bool,
-    now: ContinuousClock.Instant
-  ) -> (
-    status: Layer2Ownership.DesiredStatus,
-    conflicts: [(address: IPAddress, conflict: DuplicateAddressDetector.Conflict)],
-    addresses: [IPAddress]
-  ) {
-    let mayLackConfiguration = mayExist && !configurationComplete.isOpen
-    let mayNeedRecord = mayLackConfiguration && hasRecord()
-    return read { machine in
-      var status = machine.layer2.desiredStatus(of: service, exists: mayExist, now: now)
-      if status == .absent, mayLackConfiguration {
-        let eligible = try? machine.snapshot(of: service).eligibility.get()
-        let isAdvertised = eligible?.pool.l2Advertisements.isEmpty == false
-        if mayNeedRecord || !isAdvertised { status = .unchanged }
-      }
-      let conflicts = machine.layer2.conflicts(of: service, now: now)
-      return (status, conflicts, machine.layer2.addresses(of: service))
-    }
-  }
 }
 
 extension ServiceL2Status {

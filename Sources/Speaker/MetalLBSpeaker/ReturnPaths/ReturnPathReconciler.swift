@@ -1,3 +1,4 @@
+import Announcement
 import ClusterConfiguration
 import ControllerRuntime
 import HostRules
@@ -35,7 +36,7 @@ final class ReturnPathReconciler: Reconciler {
   var pathsMayExist: Bool { !installer.withLock(\.isClean) }
 
   func reconcile(_ key: Key) async -> ReconcileResult {
-    let isComplete = core.configurationComplete.isOpen
+    let isComplete = core.read { $0.isConfigurationComplete }
     // The previous speaker's paths stay until the configuration and the service proxy are known.
     if let dataPlane = nftables.dataPlane.current, let configuration = core.view?.configuration,
       let labels = nftables.informers.node(named: node)?.metadata.labels
