@@ -87,7 +87,7 @@ struct InstallCommandPlan {
       metadata: ObjectMeta(name: MetalLB.singletonName, namespace: target.namespace))
     object.metadata.labels = request.metalLB?.metadata.labels ?? [:]
     object.metadata.annotations = request.metalLB?.metadata.annotations ?? [:]
-    object.spec = request.metalLB?.spec
+    object.spec = requestedSpec
     return object
   }
 
@@ -143,7 +143,31 @@ struct InstallCommandPlan {
   }
 
   var spec: MetalLB.Spec {
-    (updatesMetalLB ? request.metalLB : target.metalLB ?? request.metalLB)?.spec ?? MetalLB.Spec()
+    (writesMetalLB ? requestedSpec : target.metalLB?.spec) ?? MetalLB.Spec()
+  }
+
+  private var writesMetalLB: Bool { updatesMetalLB || target.metalLB == nil }
+
+  private var requestedSpec: MetalLB.Spec? {
+    guard needsExclusionPolicy else { return request.metalLB?.spec }
+    var spec = request.metalLB?.spec ?? MetalLB.Spec()
+    var extensions = spec.extensions ?? .init()
+    extensions.exclusionLabelPolicy = .ignore
+    spec.extensions = extensions
+    return spec
+  }
+
+  /// Whether the request sets no policy, and all nodes are control plane nodes with the exclusion label. kubeadm and
+  /// Talos set that label on their own.
+  private var needsExclusionPolicy: Bool {
+    let extensions = request.metalLB?.spec?.extensions
+    return extensions?.exclusionLabelPolicy == nil && extensions?.speakers != .disabled
+      && areAllNodesLabeled(NodeState.exclusionLabel)
+      && areAllNodesLabeled("node-role.kubernetes.io/control-plane")
+  }
+
+  private func areAllNodesLabeled(_ label: String) -> Bool {
+    !target.nodes.isEmpty && target.nodes.allSatisfy { $0.metadata.labels[label] != nil }
   }
 
   private var defaultArchitectures: [Architecture] {
@@ -239,14 +263,19 @@ struct InstallCommandPlan {
       "the \(excluded.formattedList()) nodes cannot run the image, and will not announce addresses")
   }
 
-  /// A warning if no node of a new installation may announce. The final check reports this for running speakers.
+  /// A finding if every node of a new installation has the exclusion label. The final check reports this for running speakers.
   private var exclusionCheck: Finding? {
     let label = NodeState.exclusionLabel
-    let areAllLabeled = target.nodes.allSatisfy { $0.metadata.labels[label] != nil }
+    if writesMetalLB, needsExclusionPolicy {
+      return Finding(
+        .ok,
+        "all nodes are control plane nodes with the label \(label), so the MetalLB resource gets spec.extensions.exclusionLabelPolicy: Ignore"
+      )
+    }
     let honorsLabel =
       spec.withoutUnknownValues.extensions?.exclusionLabelPolicy != .ignore
       && spec.extensions?.speakers != .disabled
-    guard !target.isRunning, !target.nodes.isEmpty, areAllLabeled, honorsLabel else { return nil }
+    guard !target.isRunning, areAllNodesLabeled(label), honorsLabel else { return nil }
     return Finding(
       .warning, "no node may announce addresses, because every node has the label \(label)",
       advice: [.fix(commands.kubectl("label nodes --all \(label)-"))])
@@ -261,7 +290,7 @@ struct InstallCommandPlan {
         "the file's MetalLB resource is in namespace \(namespace), not in \(target.namespace)",
         advice: [.nextStep("change the file, or add --metallb-namespace \(namespace)")])
     }
-    guard requested.spec ?? MetalLB.Spec() != spec else { return nil }
+    guard ![requested.spec ?? MetalLB.Spec(), requestedSpec].contains(spec) else { return nil }
     return Finding(
       .warning, "--filename is ignored, because MetalLB is already running",
       advice: [.nextStep("to change the MetalLB resource, apply the file with kubectl")])

@@ -20,6 +20,7 @@ TEMPLATE = ["helm", "template", "metallb", CHART, "--namespace", NAMESPACE, "--v
 KNOWN = json.loads((CHART / "files/values.json").read_text())
 IMAGE = f"localhost/metallb:v{VERSION}"
 IGNORED = {path: row["default"] for path, row in KNOWN.items() if "reason" in row}
+RESTRICTIONS = [path for path, row in KNOWN.items() if row.get("isRestriction")]
 
 LABELS = {"team": "network"}
 SCRAPE_ANNOTATIONS = {"prometheus.io/scrape": "true", "prometheus.io/port": "9120", "prometheus.io/scheme": "https"}
@@ -62,6 +63,7 @@ PORT = [(7000, "7000"), ("7000", "7000")]
 SECONDS = [(60, "60s"), ("60", "60s"), (1000000, "1000000s"), ("1m", "1m")]
 QUANTITIES = [(RESOURCES, RESOURCES), ({"requests": {"cpu": 0.5}}, {"requests": {"cpu": "0.5"}})]
 POD_LABELS = [(LABELS, LABELS), ({"a": 1, "b": True}, {"a": "1", "b": "true"})]
+DENY_ALL = {"podSelector": {}, "policyTypes": ["Egress", "Ingress"]}
 FLAG = [(True, "true"), (False, None)]
 REPOSITORY = [("example.org/mirror", starts_with("example.org/mirror:"))]
 TAG = [("9.1.0", ends_with(":9.1.0")), (9, ends_with(":9")), (DIGEST, ends_with(f"@{DIGEST}"))]
@@ -87,6 +89,7 @@ SUPPORTED = {
     "prometheus.prometheusRule.enabled": (False, "env.DEPLOY_PROMETHEUSRULES", FLAG),
     "prometheus.prometheusRule.additionalLabels": ({}, "env.PROMETHEUSRULE_LABELS", [(LABELS, "team=network")]),
     "networkpolicies.enabled": (False, "env.DISABLE_NETWORK_POLICIES", [(False, "true"), (True, None)]),
+    "networkpolicies.defaultDeny": (False, "NetworkPolicy.metallb-default-deny.spec", [(True, DENY_ALL), (False, None)]),
     "networkpolicies.apiPort": (6443, "env.KUBERNETES_API_PORT", PORT),
     "controller.nodeSelector": ({}, "spec.controllerNodeSelector", same(LABELS)),
     "speaker.nodeSelector": ({}, "spec.nodeSelector", same(LABELS)),
@@ -210,7 +213,17 @@ def test_null_values_leave_the_spec_empty(render):
 def test_ignored_values_of_any_type_change_nothing(render):
     unchanged = render({})
     for value in None, False, 1, "text", [LABELS], LABELS:
-        assert render(dict.fromkeys(IGNORED, value)) == unchanged, value
+        assert render(dict.fromkeys(IGNORED.keys() - RESTRICTIONS, value)) == unchanged, value
+
+
+def test_restrictions_that_the_chart_cannot_apply_fail_with_the_reason(render):
+    stricter = {bool: False, str: "192.0.2.1", dict: {"seccompProfile": {"type": "RuntimeDefault"}}}
+    result = attempt(TEMPLATE, values_file({path: stricter[type(IGNORED[path])] for path in RESTRICTIONS}))
+    assert result.returncode != 0
+    assert [path for path in RESTRICTIONS if f"{path}: {KNOWN[path]['reason']}" not in result.stderr] == []
+    # Upstream's guide for OpenShift clears these members.
+    cleared = {"controller.securityContext": {"runAsUser": None, "fsGroup": None, "runAsNonRoot": True}}
+    assert render(dict.fromkeys(RESTRICTIONS) | cleared) == render({})
 
 
 def test_more_verbose_log_level_wins(render):
@@ -256,6 +269,8 @@ def test_sample_values_and_converted_vendor_packs_take_effect(render):
         {"crds.validationFailurePolicy": "Never"},
         {"speaker.gratuitousARPInterval": -1},
         {"configuration.l2advertisements.a.spec.ipAdressPools": []},
+        {"rbac.create": False},
+        {"networkpolicies.enabled": False, "networkpolicies.defaultDeny": True},
         {"speaker.frr.enabled": True, "frrk8s.enabled": True},
         {"prometheus.podMonitor.enabled": True, "prometheus.serviceMonitor.enabled": True},
     ],

@@ -28,15 +28,15 @@ import Testing
       [Operator environment variables](operator-environment.md).
       """)
 
-    // The chart's README ends with two tables: the supported and the ignored values of the upstream chart.
+    // The chart's README ends with three tables: the supported, the ignored and the rejected values of the upstream chart.
     let readme = try HelmChart.readme(settings: settings)
-    let tables = readme.split(separator: "\n\n").filter { $0.hasPrefix("|") }.suffix(2).map {
+    let tables = readme.split(separator: "\n\n").filter { $0.hasPrefix("|") }.suffix(3).map {
       table in
       table.split(separator: "\n").dropFirst(2).map {
         $0.dropFirst(2).dropLast(2).split(separator: " | ")
       }
     }
-    try #require(tables.count == 2 && tables.joined().allSatisfy { $0.count == 2 })
+    try #require(tables.count == 3 && tables.joined().allSatisfy { $0.count == 2 })
     page.add("## Supported values of the upstream chart")
     page.add(
       """
@@ -46,10 +46,20 @@ import Testing
     page.add(tables[0].map { "- **\($0[0])**: \($0[1])" }.joined(separator: "\n"))
     page.add("## Ignored values of the upstream chart")
     page.add("The chart accepts the following values, but they have no effect.")
-    for row in tables[1] {
-      page.add("- \(row[0])")
-      page.add("    Reason: \(ReferencePage.markdown(String(row[1]))).")
+    func addReasons(_ rows: [[Substring]]) {
+      for row in rows {
+        page.add("- \(row[0])")
+        page.add("    Reason: \(ReferencePage.markdown(String(row[1]))).")
+      }
     }
+    addReasons(tables[1])
+    page.add("## Rejected values of the upstream chart")
+    page.add(
+      """
+      The following values restrict access in a way that this chart cannot. The release fails unless they keep upstream's \
+      defaults.
+      """)
+    addReasons(tables[2])
     try page.expectUpToDate(named: "helm-values.md")
   }
 }

@@ -18,6 +18,13 @@ import Testing
     #expect(kinds.count == objects.count + CustomResourceDefinitions.packaged(namespace: "a").count)
     #expect(kinds.first == "Namespace")
     #expect(kinds.last == "Deployment")
+    for (kind, document) in zip(kinds, documents) {
+      let annotations = document[path: ["metadata", "annotations"]]
+      let isRetained =
+        annotations?["argocd.argoproj.io/sync-options"] == "Prune=false"
+        && annotations?["kustomize.toolkit.fluxcd.io/prune"] == "disabled"
+      #expect(isRetained == ["Namespace", "CustomResourceDefinition"].contains(kind))
+    }
     #expect(documents.allSatisfy { $0["metadata"]?["name"]?.stringValue?.isEmpty == false })
   }
 
@@ -118,7 +125,8 @@ import Testing
       for (webhook, expected) in zip(registration, names.webhooks) {
         // The MetalLB webhook may fail open, because the operator validates the resource again before acting on it.
         let isFree =
-          expected.isAdvisory || [.metalLB, .bfdProfileDeletion].contains(expected)
+          expected.isAdvisory
+          || [.metalLB, .bfdProfileDeletion, .communityDeletion].contains(expected)
           || expected.operations == ["CREATE"] && expected != .bfdProfile
         #expect(webhook["failurePolicy"] == (isFree ? "Ignore" : "Fail"))
         #expect(webhook["timeoutSeconds"] == (isFree ? 3 : nil as JSONValue?))

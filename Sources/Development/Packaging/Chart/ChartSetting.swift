@@ -86,7 +86,7 @@ struct ChartSetting {
       ChartSetting(
         name: "networkpolicies",
         description:
-          "NetworkPolicies for the MetalLB Pods. They do not affect other Pods in the namespace.",
+          "NetworkPolicies for the MetalLB Pods. By default, they do not affect other Pods in the namespace.",
         isRequired: true,
         members: [
           ChartSetting(

@@ -52,7 +52,13 @@ extension HelmChart {
 
       | Value | Reason |
       |---|---|
-      \(ignoredValueRows(for: upstreamValues).joined(separator: "\n"))
+      \(ignoredValueRows(for: upstreamValues.filter { !$0.isRestriction }).joined(separator: "\n"))
+
+      The following values restrict access in a way that this chart cannot. The release fails unless they keep upstream's defaults.
+
+      | Value | Reason |
+      |---|---|
+      \(ignoredValueRows(for: upstreamValues.filter(\.isRestriction)).joined(separator: "\n"))
 
       """
   }
@@ -94,6 +100,8 @@ extension HelmChart {
     case "scrapeAnnotations": "the `prometheus.io` annotations of the controller and speaker Pods"
     case "rbacPrometheus", "serviceAccount", "namespace":
       "the RoleBinding `metallb-prometheus`, if monitors are enabled"
+    case "defaultDeny":
+      "the NetworkPolicy `metallb-default-deny`, which applies to all Pods in the namespace"
     case "configInline": "the ConfigMap `config`"
     default: "no setting; the default always applies"
     }
@@ -106,7 +114,8 @@ extension HelmChart {
     for value in values {
       guard let reason = value.ignored?.reason else { continue }
       let words = value.path.split(separator: ".")
-      let isOneOfMany = words.count > 2 && value.path.contains(/Probe|Monitor|Rule/)
+      let isOneOfMany =
+        !value.isRestriction && words.count > 2 && value.path.contains(/Probe|Monitor|Rule/)
       let name = isOneOfMany ? "other `\(words[0]).\(words[1])` values" : "`\(value.path)`"
       paths[reason, default: []].insert(name)
     }

@@ -42,7 +42,10 @@ extension HelmChart {
     for value in UpstreamChart.values {
       let path = value.path.split(separator: ".").flatMap { ["properties", String($0)] }
       schema[path: path] =
-        value.ignored.map { ["description": .string("Has no effect: \($0.reason).")] }
+        value.ignored.map {
+          let effect = value.isRestriction ? "Must keep its default" : "Has no effect"
+          return ["description": .string("\(effect): \($0.reason).")]
+        }
         ?? valueSchema(for: value.path, in: object)
     }
     schema = declaringGroupsAsObjects(in: schema, allowsUnknownKeys: false)
@@ -100,7 +103,8 @@ extension HelmChart {
       return variable.hasPrefix("TLS_") ? stringListSchema : booleanSchema
     }
     switch path.split(separator: ".").last {
-    case "enabled", "external", "scrapeAnnotations", "rbacPrometheus": return booleanSchema
+    case "enabled", "external", "scrapeAnnotations", "rbacPrometheus", "defaultDeny":
+      return booleanSchema
     case "repository", "tag", "serviceAccount", "namespace": return stringSchema
     case "logLevel": return fieldSchema(for: "logLevel", in: object)
     case "configInline": return ["type": ["object", "null"]]

@@ -121,6 +121,7 @@ package enum HelmChart {
       known[value.path] =
         value.ignored.map { ["default": $0.defaultValue, "reason": .string($0.reason)] }
         ?? .object([:])
+      if value.isRestriction { known[value.path]?["isRestriction"] = true }
     }
     // List each member instead of the whole group, because a group can also contain values from upstream's chart.
     for setting in settings {

@@ -9,6 +9,8 @@ enum UpstreamChart {
     var path: String
     /// Upstream's default and the reason why the value is ignored, or nil if the value has an effect.
     var ignored: (defaultValue: JSONValue, reason: String)?
+    /// Whether the value restricts access. Any other value than the default then fails the release.
+    var isRestriction = false
 
     fileprivate static func supported(_ path: String) -> Value { Value(path: path) }
 
@@ -16,6 +18,12 @@ enum UpstreamChart {
       -> Value
     {
       Value(path: path, ignored: (value, reason))
+    }
+
+    fileprivate static func rejected(_ path: String, default value: JSONValue, _ reason: String)
+      -> Value
+    {
+      Value(path: path, ignored: (value, reason), isRestriction: true)
     }
   }
 
@@ -36,7 +44,7 @@ enum UpstreamChart {
     .ignored("nameOverride", default: "", "object names are not configurable"),
     .ignored("fullnameOverride", default: "", "object names are not configurable"),
     .ignored("psp.create", default: true, "Kubernetes no longer has PodSecurityPolicies"),
-    .ignored("rbac.create", default: true, "RBAC objects are always created"),
+    .rejected("rbac.create", default: true, "RBAC objects are always created"),
     .ignored("tls.controllerMetricsTLSSecret", default: "", metricsCertificatesMessage),
     .ignored("tls.speakerMetricsTLSSecret", default: "", metricsCertificatesMessage),
     .ignored("crds.enabled", default: true, "CRDs are always installed"),
@@ -82,7 +90,8 @@ enum UpstreamChart {
     for group in groups {
       values += [
         .ignored("\(group).annotations", default: [:], fixedMonitorsMessage),
-        .ignored("\(group).tlsConfig", default: ["insecureSkipVerify": true], fixedMonitorsMessage),
+        .rejected(
+          "\(group).tlsConfig", default: ["insecureSkipVerify": true], fixedMonitorsMessage),
       ]
     }
     return values
@@ -122,9 +131,7 @@ enum UpstreamChart {
 
   private static let networkPolicyValues: [Value] = [
     .supported("networkpolicies.enabled"),
-    .ignored(
-      "networkpolicies.defaultDeny", default: false,
-      "the NetworkPolicies select only MetalLB's own Pods"),
+    .supported("networkpolicies.defaultDeny"),
   ]
 
   private static let controllerValues: [Value] =
@@ -135,7 +142,7 @@ enum UpstreamChart {
       .ignored(
         "controller.strategy", default: ["type": "RollingUpdate"],
         "the update strategy is always RollingUpdate"),
-      .ignored(
+      .rejected(
         "controller.securityContext",
         default: ["runAsUser": 65534, "runAsNonRoot": true, "fsGroup": 65534],
         "the operator sets the security context for the platform"),
@@ -149,13 +156,13 @@ enum UpstreamChart {
       .ignored(
         "speaker.updateStrategy", default: ["type": "RollingUpdate"],
         "the update strategy is always RollingUpdate"),
-      .ignored(
+      .rejected(
         "speaker.securityContext", default: [:], "the operator sets the required capabilities"),
-      .ignored(
-        "speaker.tolerateMaster", default: true, "speakers always tolerate the control plane taints"
+      .rejected(
+        "speaker.tolerateMaster", default: true, controlPlaneMessage
       ),
-      .ignored("speaker.memberlist.enabled", default: true, "memberlist is always enabled"),
-      .ignored(
+      .rejected("speaker.memberlist.enabled", default: true, "memberlist is always enabled"),
+      .rejected(
         "speaker.memberlist.mlBindAddrOverride", default: "",
         "memberlist always binds to the Pod IP"),
       .ignored(
@@ -177,6 +184,9 @@ enum UpstreamChart {
       .ignored("speaker.initContainers.cpMetrics.resources", default: [:], sharedResourcesMessage),
     ]
 
+  private static let controlPlaneMessage =
+    "the control plane taints are always tolerated; select the nodes with speaker.nodeSelector or speaker.affinity"
+  private static let accountsMessage = "ServiceAccounts are not configurable"
   private static let sharedResourcesMessage =
     "speaker.frr.resources applies to all sidecars and init containers"
   private static let memberlistTimingMessage =
@@ -189,7 +199,7 @@ enum UpstreamChart {
     .ignored(
       "speaker.frr.secureMetricsPort", default: 9121,
       "metrics are always served over HTTPS on speaker.frr.metricsPort"),
-    .ignored(
+    .rejected(
       "speaker.frr.securityContext", default: [:], "the operator sets the required capabilities"),
     .ignored("speaker.frr.logLevel", default: "informational", "use speaker.logLevel instead"),
     .ignored("speaker.frr.tiniPath", default: "/sbin/tini", fixedPathMessage),
@@ -203,6 +213,9 @@ enum UpstreamChart {
     .supported("frr-k8s.frrk8s.image.tag"),
     .supported("frr-k8s.frrk8s.frr.image.repository"),
     .supported("frr-k8s.frrk8s.frr.image.tag"),
+    .rejected("frr-k8s.rbac.create", default: true, "RBAC objects are always created"),
+    .rejected("frr-k8s.frrk8s.serviceAccount.create", default: true, accountsMessage),
+    .rejected("frr-k8s.frrk8s.tolerateMaster", default: true, controlPlaneMessage),
   ]
 
   private static let pullPolicyMessage =
@@ -216,9 +229,9 @@ enum UpstreamChart {
       .ignored("\(name).image.pullPolicy", default: "", pullPolicyMessage),
       .supported("\(name).image.repository"),
       .supported("\(name).image.tag"),
-      .ignored(
-        "\(name).serviceAccount", default: ["create": true, "name": "", "annotations": [:]],
-        "ServiceAccounts are not configurable"),
+      .rejected("\(name).serviceAccount.create", default: true, accountsMessage),
+      .ignored("\(name).serviceAccount.name", default: "", accountsMessage),
+      .ignored("\(name).serviceAccount.annotations", default: [:], accountsMessage),
       .ignored(
         "\(name).revisionHistoryLimit", default: 10,
         "the Kubernetes default of 10 revisions applies"),

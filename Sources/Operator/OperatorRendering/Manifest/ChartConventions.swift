@@ -4,10 +4,11 @@ import MetalLBAPI
 
 /// The parts of the Helm chart that commands also need at runtime.
 package enum ChartConventions {
-  /// The annotations that keep Helm and Argo CD from deleting a CRD that a chart no longer renders.
+  /// The annotations that keep Helm, Argo CD and Flux from deleting a CRD or a Namespace that is no longer rendered.
   package static let retentionAnnotations = [
     "helm.sh/resource-policy": "keep", "argocd.argoproj.io/sync-options": "Prune=false",
     "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+    "kustomize.toolkit.fluxcd.io/prune": "disabled",
   ]
 
   /// Puts an object in the Argo CD sync wave before that of the `MetalLB` resource and of upstream's objects.
@@ -20,16 +21,21 @@ package enum ChartConventions {
     return object
   }
 
+  /// Adds the ``retentionAnnotations`` to an object.
+  static func retained(_ object: JSONValue) -> JSONValue {
+    var object = object
+    for (key, value) in retentionAnnotations.sorted(by: { $0.key < $1.key }) {
+      object[path: ["metadata", "annotations", key]] = .string(value)
+    }
+    return object
+  }
+
   /// Returns the CRDs for a release in a namespace.
   package static func definitions(namespace: String) throws -> [(
     plural: String, definition: JSONValue
   )] {
     try CustomResourceDefinitions.packaged(namespace: namespace).map { plural, text in
-      var definition = inEarlySyncWave(try JSONValue(yaml: text))
-      for (key, value) in retentionAnnotations.sorted(by: { $0.key < $1.key }) {
-        definition[path: ["metadata", "annotations", key]] = .string(value)
-      }
-      return (plural, definition)
+      (plural, retained(inEarlySyncWave(try JSONValue(yaml: text))))
     }
   }
 

@@ -83,7 +83,9 @@ package struct OperatorManifest: Sendable {
         ingressPorts: ["webhook", "metricshttps"])
     }
     policies.append(NetworkPolicies.toolsPolicy(namespace: namespace))
-    let namespaces = createsNamespace ? [try RenderedObject(namespaceObject)] : []
+    var retained = namespaceObject
+    retained.metadata.annotations = ChartConventions.retentionAnnotations
+    let namespaces = createsNamespace ? [try RenderedObject(retained)] : []
     return try namespaces + accounts
       + Roles(platform: platform, namespace: namespace).objects()
       + policies.map { try RenderedObject($0) } + WebhookRegistrations.render(self)
@@ -148,16 +150,16 @@ package struct OperatorManifest: Sendable {
   /// Returns the complete manifest as YAML for `kubectl apply -f`. The Namespace comes first, followed by the CRDs and
   /// the remaining objects.
   package func manifest() throws -> String {
-    var documents = try objects().map { try $0.value.yamlText() }
-    let crds = CustomResourceDefinitions.packaged(namespace: namespace).map(\.text)
-    documents.insert(contentsOf: crds, at: createsNamespace ? 1 : 0)
-    return documents.map { "---\n\($0)" }.joined()
+    var objects = try self.objects()
+    objects.insert(contentsOf: try customResourceDefinitions(), at: createsNamespace ? 1 : 0)
+    return try objects.map { "---\n\(try $0.value.yamlText())" }.joined()
   }
 
   /// Returns the CRDs of the manifest.
   package func customResourceDefinitions() throws -> [RenderedObject] {
     try CustomResourceDefinitions.packaged(namespace: namespace)
       .flatMap { try JSONValue.objects(manifest: $0.text) }
+      .map(ChartConventions.retained)
       .map { RenderedObject(resource: CustomResourceDefinitions.resource, value: $0) }
   }
 
