@@ -1,25 +1,29 @@
 package import ChangePlanning
-import ClusterConfiguration
 import ClusterModel
 import Diagnosis
 package import KubernetesAPI
 import MetalLBAPI
 
 extension Inspector {
-  /// Predicts the effects of a configuration change. The speakers are queried only if an announcement would change.
+  /// Predicts the effects of `kubectl apply` and `kubectl delete`. The speakers are queried only if an announcement would
+  /// change.
   ///
-  /// - Parameter secrets: The Secrets that are applied along with the changes.
   /// - Throws: `ConfigurationChangeError`, or `InspectionError` if an object that the plan depends on cannot be read.
-  package func plan(_ changes: [ConfigurationChange], secrets: [Secret] = []) async throws
-    -> PlanReport
+  package func plan(applying objects: [JSONValue] = [], deleting deletions: [DeletionArgument] = [])
+    async throws -> PlanReport
   {
     var state = try await readState()
-    state.changedSecrets = try await changedPasswords(among: secrets, in: state.cluster)
-    let report = try PlanReport(changes, to: state)
+    var reader = ChangeSetReader(
+      client: client, scope: PlanScope(state, contextNamespace: namespace))
+    let changes = try await reader.read(applying: objects, deleting: deletions)
+    let localServices = changes.localPolicyServices.filter { state.endpoints[$0] == nil }
+    let endpoints = try await ClusterReader(client: client, time: time).endpoints(of: localServices)
+    state.endpoints.merge(endpoints) { $1 }
+    let report = try PlanReport(applying: changes, to: state)
     guard report.dependsOnSpeakers, sendsProbes else { return report }
     state.cluster.updateNodes(from: try await queryNodes(in: state.cluster).responses)
     state.readiness = try await queryReadiness(in: state.cluster)
-    return try PlanReport(changes, to: state)
+    return try PlanReport(applying: changes, to: state)
   }
 
   /// Reads the input of a plan. Unreadable objects are an error, because they would count as absent.
@@ -38,28 +42,6 @@ extension Inspector {
       try cluster.requireReadable(Deployment.resource, DaemonSet.resource)
     }
     return ClusterState(cluster, services: services, endpoints: endpoints)
-  }
-
-  /// Returns the names of the peers' Secrets whose password is not known to stay the same.
-  private func changedPasswords(among secrets: [Secret], in cluster: ClusterSnapshot) async throws
-    -> Set<String>
-  {
-    let namespace = cluster.location.namespace
-    let used = Set(cluster.configuration.peers.compactMap(\.passwordSecret))
-    var changed: Set<String> = []
-    for secret in secrets
-    where used.contains(secret.metadata.name) && secret.metadata.namespace ?? namespace == namespace
-    {
-      let password =
-        secret.stringData?["password"].map { encodeBase64(Array($0.utf8)) }
-        ?? secret.data?["password"]
-      let stored = try await ClusterReader(client: client).find(
-        Secret.self, secret.metadata.name, in: namespace, reportsFailure: false)
-      if (stored.value ?? nil)?.data?["password"] != password {
-        changed.insert(secret.metadata.name)
-      }
-    }
-    return changed
   }
 
   /// Asks the live speakers whether their nodes can take over traffic.

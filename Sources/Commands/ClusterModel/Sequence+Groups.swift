@@ -5,9 +5,18 @@ extension Sequence {
   package func groups<Cause: Hashable>(
     by cause: (Element) -> Cause
   ) -> [(cause: Cause, members: [Element])] {
-    Dictionary(grouping: enumerated()) { cause($0.element) }
-      .sorted { $0.value[0].offset < $1.value[0].offset }
-      .map { ($0.key, $0.value.map(\.element)) }
+    var indices: [Cause: Int] = [:]
+    var groups: [(cause: Cause, members: [Element])] = []
+    for element in self {
+      let key = cause(element)
+      if let index = indices[key] {
+        groups[index].members.append(element)
+      } else {
+        indices[key] = groups.count
+        groups.append((key, [element]))
+      }
+    }
+    return groups
   }
 
   /// Returns the objects in the order of their names.

@@ -13,7 +13,8 @@ package struct PlanCommand: AsyncParsableCommand {
     abstract:
       "Preview how a configuration change, a node drain or a migration would affect Services.",
     discussion: """
-      Changes no configuration and no workload. Objects that the files omit are assumed to stay, unless you name them with --delete.
+      Previews kubectl apply with a server-side dry run, and changes no configuration and no workload. Objects that the \
+      files omit are assumed to stay, unless you name them with --delete.
 
       Exits with 0 if the change is safe, 2 if it is disruptive, and 1 if it is not verified or an error occurs. A change \
       is disruptive if a Service would lose or change its address, if an announcement would fail, or if an object would \
@@ -21,7 +22,8 @@ package struct PlanCommand: AsyncParsableCommand {
 
       If a change or a drain affects a working announcement, the command asks the speakers for the state of their nodes. \
       The result is not verified if a node that would take over does not confirm its state and its interfaces, or if \
-      the effect depends on a router, as with a new BGP password or another prefix length.
+      the effect depends on a router, as with a new BGP password or another prefix length. A change of an object that \
+      can affect a route in other ways, such as a Node or the speakers' DaemonSet, is not verified either.
 
       The plan also lists Services that would be announced with a new protocol, on a new interface or to a new BGP peer. \
       This is disruptive only if it is known to fail, or happens temporarily because of the order of the objects.
@@ -57,14 +59,15 @@ package struct PlanCommand: AsyncParsableCommand {
   @Option(
     name: [.customShort("f"), .long], parsing: .singleValue,
     help: ArgumentHelp(
-      "Manifest with the objects to create or update. Use - for standard input. Can be repeated.",
+      "Manifest or directory with the objects to create or update. Use - for standard input. Can be repeated.",
       valueName: "file"))
   var filename: [String] = []
 
   @Option(
     parsing: .singleValue,
     help: ArgumentHelp(
-      "Preview the deletion of this object. Can be repeated.", valueName: "kind/name"))
+      "Preview the deletion of this object, or of all objects in the output of kubectl get -o name. Name a Service outside the current namespace as service/NAMESPACE/NAME. Can be repeated.",
+      valueName: "kind/name"))
   var delete: [String] = []
 
   @Option(help: ArgumentHelp("Preview draining this node.", valueName: "node"))
@@ -111,18 +114,27 @@ package struct PlanCommand: AsyncParsableCommand {
       throw ValidationError("--migrate cannot be used with --allow-unverified.")
     }
     guard wait == nil || drain != nil else { throw ValidationError("--wait requires --drain.") }
-    guard delete.allSatisfy({ $0.split(separator: "/").count == 2 }) else {
+    guard deletionWords.allSatisfy({ DeletionArgument($0) != nil }) else {
       throw ValidationError(
-        "--delete must have the form KIND/NAME, for example ipaddresspool/gold.")
+        "--delete must have the form KIND/NAME or KIND/NAMESPACE/NAME, for example ipaddresspool/gold."
+      )
     }
+  }
+
+  /// The objects to delete. `kubectl get -o name` prints one per line.
+  private var deletionWords: [Substring] {
+    delete.flatMap { $0.split(whereSeparator: \.isWhitespace) }
   }
 
   package func run() async throws {
     if migrate { return try await showMigrationReport() }
     if let drain { return try await showDrainPlan(of: drain) }
     let report = try await cluster.exitingOnError {
-      let (changes, secrets) = try readChanges()
-      return try await cluster.makeInspector(commandName: "plan").plan(changes, secrets: secrets)
+      let objects = try readObjects(filename)
+      let deletions = deletionWords.compactMap { DeletionArgument($0) }
+      guard !objects.isEmpty || !deletions.isEmpty else { throw ConfigurationChangeError.noObjects }
+      return try await cluster.makeInspector(commandName: "plan")
+        .plan(applying: objects, deleting: deletions)
     }
     let text = report.text(.standardOutput(), isWide: output == .wide)
     print(try output.render(text: text, json: report.json), terminator: "")
@@ -159,31 +171,5 @@ package struct PlanCommand: AsyncParsableCommand {
     if wait != nil, plan.progress != .drained { throw ExitCode(plan.progress.exitStatus) }
     if plan.isDisruptive { throw ExitCode(.problemFound) }
     if !plan.isVerified { try failUnlessAllowed() }
-  }
-
-  private func readChanges() throws -> ([ConfigurationChange], [Secret]) {
-    var changes: [ConfigurationChange] = []
-    var secrets: [Secret] = []
-    for path in filename {
-      let objects = try readObjects([path])
-      changes += try ConfigurationChange.changes(objects: objects)
-      secrets += objects.filter { $0["kind"] == "Secret" }.compactMap {
-        try? $0.decode(Secret.self)
-      }
-      for object in objects where object.declaresHelmRelease {
-        let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
-        writeToStandardError(
-          "warning: \(path): skipping \(object["kind"]?.stringValue ?? "") \(name): cannot preview a Helm release; pass the rendered manifests instead"
-        )
-      }
-    }
-    guard !changes.isEmpty || !secrets.isEmpty || !delete.isEmpty else {
-      throw ConfigurationChangeError.noConfiguration
-    }
-    for object in delete {
-      let parts = object.split(separator: "/").map(String.init)
-      changes.append(.delete(kind: parts[0], name: parts[1]))
-    }
-    return (changes, secrets)
   }
 }

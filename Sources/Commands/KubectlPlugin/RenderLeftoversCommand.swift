@@ -1,4 +1,5 @@
 import ArgumentParser
+import ChangePlanning
 import KubernetesAPI
 import KubernetesYAML
 import OperatorRendering

@@ -1,18 +1,26 @@
 package import ChangePlanning
+import ClusterModel
 package import KubernetesAPI
 package import ServiceAssignment
 
 extension PlanReport {
-  /// Formats the plan as a table, followed by problems and warnings, one per line.
+  /// Formats the plan as a table, followed by problems, warnings and skipped objects.
   ///
   /// - Parameter isWide: Whether to also show the pools.
   package func text(_ style: TerminalStyle, isWide: Bool = false) -> TerminalText {
-    var text =
-      plan.changes.isEmpty
-      ? "No Service addresses would change.\n"
-      : TextTable(plan.changes, isWide ? .wide : .overview).text(style)
+    var text: TerminalText = ""
+    if !plan.changes.isEmpty {
+      text = TextTable(plan.changes, isWide ? .wide : .overview).text(style)
+    } else if unverified.isEmpty, problems.isEmpty {
+      text = "No Service addresses would change.\n"
+    }
     for problem in problems { text += style.paragraph("error: \(problem)") }
+    for change in unverified { text += style.paragraph("not verified: \(change)") }
     for warning in warnings { text += style.paragraph("warning: \(warning)") }
+    if !skipped.isEmpty {
+      let names = skipped.formattedList(limit: isWide ? skipped.count : 20)
+      text += style.paragraph("skipped, because unrelated to addresses and routes: \(names)")
+    }
     return text
   }
 
@@ -21,6 +29,7 @@ extension PlanReport {
       "disruptive": .bool(isDisruptive), "verified": .bool(isVerified),
       "changes": plan.changes.json,
       "problems": .strings(problems), "warnings": .strings(warnings),
+      "unverified": .strings(unverified), "skipped": .strings(skipped),
     ]
   }
 }

@@ -43,6 +43,8 @@ package struct AssignmentPlan: Sendable, Hashable {
 
   /// The changes, sorted by kind (most disruptive first) and then by Service name.
   package private(set) var changes: [Change] = []
+  /// The reason why each edited load balancer that has no address would not get one.
+  package private(set) var pendingReasons: [NamespacedName: String] = [:]
 
   /// Computes the effects of changing the configuration from `before` to `after`.
   ///
@@ -53,11 +55,13 @@ package struct AssignmentPlan: Sendable, Hashable {
   ///   - newLoadBalancerClass: The class that the controller would handle after the change, or `nil` if the class does
   ///     not change.
   ///   - areSpeakersDisabled: Whether other software announces the addresses, so that no announcement can be lost.
+  ///   - edited: The Services that are created or updated along with the configuration.
+  ///   - deleted: The Services that are deleted along with it.
   package init(
     services: [Service], before: ConfigurationAssessment, transient: ConfigurationAssessment? = nil,
     after: ConfigurationAssessment,
     loadBalancerClass: String = "", newLoadBalancerClass: String? = nil,
-    areSpeakersDisabled: Bool = false
+    areSpeakersDisabled: Bool = false, edited: [Service] = [], deleted: Set<NamespacedName> = []
   ) {
     var simulation = AssignmentSimulation(services, loadBalancerClass: loadBalancerClass)
     simulation.runToConvergence(before)
@@ -75,6 +79,13 @@ package struct AssignmentPlan: Sendable, Hashable {
           $0, $0, reason: "\(reason) would be handled", before: before.configuration, after: nil)
       }
     }
+    for service in simulation.update(edited, deleting: deleted) {
+      let reason = deleted.contains(service.namespacedName) ? "be deleted" : "not be handled"
+      let change = Change(
+        service, Service(metadata: service.metadata), reason: "the Service would \(reason)",
+        before: before.configuration, after: nil)
+      if let change { changes.append(change) }
+    }
     let incoming = simulation.services
     if let transient { simulation.runToConvergence(transient, isTransient: true) }
     simulation.runToConvergence(after)
@@ -85,6 +96,12 @@ package struct AssignmentPlan: Sendable, Hashable {
           before: before.configuration, after: after.configuration)
       else { continue }
       changes.append(change)
+    }
+    for name in edited.map(\.namespacedName) where old[name]?.ingressIPs.isEmpty != false {
+      guard let service = simulation.services[name], service.spec?.type == .loadBalancer,
+        service.ingressIPs.isEmpty
+      else { continue }
+      pendingReasons[name] = simulation.changeReasons[name] ?? "no pool exists"
     }
     for service in services
     where !service.hasClass(loadBalancerClass) && !service.hasClass(newClass) {
@@ -239,7 +256,9 @@ private struct AssignmentSimulation {
   private(set) var changeReasons: [NamespacedName: String] = [:]
   private var convergence: ServiceConvergence
   /// The Services of other load balancer classes. Their addresses must not be allocated to other Services.
-  private let otherClassServices: [Service]
+  private var otherClassServices: [Service]
+  /// The Services that need a new decision because they have changed themselves.
+  private var editedNames: Set<NamespacedName> = []
 
   init(_ services: [Service], loadBalancerClass: String) {
     var convergence = ServiceConvergence(loadBalancerClass: loadBalancerClass)
@@ -250,6 +269,25 @@ private struct AssignmentSimulation {
     self.convergence = convergence
   }
 
+  /// Creates, replaces and deletes Services. A replaced Service keeps its status.
+  ///
+  /// - Returns: The Services that are no longer handled, as they were before.
+  mutating func update(_ edited: [Service], deleting deleted: Set<NamespacedName>) -> [Service] {
+    editedNames = Set(edited.map(\.namespacedName))
+    let unmanaged = edited.filter { !convergence.isManaged($0) }
+    let replaced = editedNames.union(deleted)
+    otherClassServices.removeAll { replaced.contains($0.namespacedName) }
+    otherClassServices += unmanaged
+    for var service in edited where convergence.isManaged(service) {
+      service.status = services[service.namespacedName]?.status
+      services[service.namespacedName] = service
+    }
+    return deleted.union(unmanaged.map(\.namespacedName)).sorted().compactMap { name in
+      convergence.forget(ServiceKey(name))
+      return services.removeValue(forKey: name)
+    }
+  }
+
   /// Applies the configuration and reconciles the Services until nothing changes.
   ///
   /// - Parameter isTransient: Whether the clock is stopped, so that no grace period ends.
@@ -257,7 +295,10 @@ private struct AssignmentSimulation {
     convergence.now = isTransient ? Timestamp(seconds: 0) : nil
     changeReasons = [:]
     _ = convergence.configure(assessment)
-    let unsettled = services.values.filter { !convergence.isSettled(ServiceKey($0.namespacedName)) }
+    let unsettled = services.values.filter {
+      editedNames.contains($0.namespacedName)
+        || !convergence.isSettled(ServiceKey($0.namespacedName))
+    }
     convergence.adopt(unsettled + otherClassServices)
     let order = unsettled.map { convergence.creationOrder(of: $0) }.sorted()
     var queue = order.map(\.key.namespacedName)

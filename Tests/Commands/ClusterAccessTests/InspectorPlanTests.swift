@@ -4,6 +4,7 @@ import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
 import KubernetesYAML
+import LabCluster
 import MetalLBAPI
 import ServiceAssignment
 import Testing
@@ -45,7 +46,16 @@ struct InspectorPlanTests {
   private func report(
     _ changes: [ConfigurationChange], _ cluster: TestCluster
   ) async throws -> PlanReport {
-    try await Inspector(client: cluster.client, metalLBNamespace: cluster.namespace).plan(changes)
+    var objects: [JSONValue] = []
+    var deletions: [DeletionArgument] = []
+    for change in changes {
+      if case .put(let object) = change { objects.append(object) }
+      if case .delete(let kind, let name) = change {
+        deletions.append(try #require(DeletionArgument("\(kind)/\(name)")))
+      }
+    }
+    return try await Inspector(client: cluster.client, metalLBNamespace: cluster.namespace)
+      .plan(applying: objects, deleting: deletions)
   }
 
   private func poolChange(addresses: String) throws -> ConfigurationChange {
@@ -99,6 +109,16 @@ struct InspectorPlanTests {
       let late = try await report([.put(silver), deletion], cluster)
       #expect(!late.isDisruptive)
       #expect(late.plan.changes.isEmpty && late.warnings.isEmpty)
+    }
+  }
+
+  @Test(.faultInjection) func `Only changed objects need a dry run`() async throws {
+    try await withCluster { cluster in
+      try cluster.inject(.status(500), ["ipaddresspools"], verbs: ["create", "patch"])
+      let unchanged = try await report([try poolChange(addresses: "10.0.0.0/24")], cluster)
+      #expect(unchanged.isVerified && unchanged.workCounts == (0, 0))
+      let changed = try await report([try poolChange(addresses: "10.0.0.0/23")], cluster)
+      #expect(!changed.isDisruptive && changed.unverified.count == 1)
     }
   }
 

@@ -669,7 +669,7 @@ import Timekeeping
         try await fixture.inspector(probes: false).rebalance { _ in false }
       }
       await #expect(throws: readError) {
-        _ = try await fixture.inspector(probes: false).plan([])
+        _ = try await fixture.inspector(probes: false).plan()
       }
     }
   }

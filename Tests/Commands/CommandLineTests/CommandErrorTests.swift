@@ -42,10 +42,8 @@ import Testing
         {apiVersion: metallb.io/v1beta1, kind: MetalLB, metadata: {name: metallb}, spec: {logLevel: 5}}
         """, expectedTexts: ["spec.logLevel"]),
     ErrorCase(
-      name: "plan with a wrong field type", arguments: ["plan", "-f", "FILE"],
-      fileContents: """
-        {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: gold}, spec: {addresses: 10.0.0.0/24}}
-        """, expectedTexts: ["gold", "spec.addresses"]),
+      name: "plan with an empty file", arguments: ["plan", "-f", "FILE"],
+      fileContents: "# nothing", expectedTexts: ["no objects"]),
     ErrorCase(
       name: "convert with invalid YAML", arguments: ["convert", "-f", "FILE"],
       fileContents: "kind: ConfigMap\n\tdata: {", expectedTexts: ["line 2"]),

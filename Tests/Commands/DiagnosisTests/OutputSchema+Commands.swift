@@ -155,7 +155,9 @@ extension OutputSchema {
       ),
       ("changes", .list(.object(addressChange)), "The affected Services."),
       ("problems", .list(.string), "The errors in the change."),
-      ("warnings", .list(.string), "The likely mistakes in the change."),
+      ("warnings", .list(.string), "The likely mistakes in the change, and what was not checked."),
+      ("unverified", .list(.string), "The changed objects whose effect cannot be predicted."),
+      ("skipped", .list(.string), "The objects that cannot affect an address or a route."),
     ])
 
   static let drainPlan: Self = Self(

@@ -1,7 +1,6 @@
 import ClusterConfiguration
 import GoldenFiles
 import KubernetesAPI
-import KubernetesYAML
 import MetalLBAPI
 import ServiceAssignment
 import Testing
@@ -25,62 +24,6 @@ struct PlanReportTests {
     try expectGolden(text(.delete(kind: "ipaddresspool", name: "gold")), "plan-delete.txt")
   }
 
-  /// `kustomize build` prints a whole installation, with the empty status that controller-gen writes.
-  @Test func `A manifest may contain unrelated objects`() throws {
-    let objects = try JSONValue.objects(
-      manifest: """
-        apiVersion: apps/v1
-        kind: Deployment
-        metadata: {name: controller}
-        ---
-        apiVersion: v1
-        kind: ConfigMap
-        metadata: {name: metallb-excludel2}
-        data: {excludel2.yaml: "announcedInterfacesToExclude: []"}
-        ---
-        apiVersion: metallb.io/v1beta1
-        kind: IPAddressPool
-        metadata: {name: gold}
-        spec: {addresses: [10.0.0.0/24]}
-        status: {}
-        ---
-        apiVersion: v1
-        kind: List
-        items:
-        - {apiVersion: metallb.io/v1beta1, kind: L2Advertisement, metadata: {name: all}, status: {}}
-        - {apiVersion: v1, kind: Service, metadata: {name: web}, status: {loadBalancer: {}}}
-        - {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: x}}
-        """)
-    let changes = try ConfigurationChange.changes(objects: objects)
-    var sources = ConfigurationSources()
-    for change in changes { try sources.apply(change, namespace: "m") }
-    #expect(changes.count == 2)
-    #expect(sources.ipAddressPools.map(\.spec.addresses) == [["10.0.0.0/24"]])
-    #expect(sources.l2Advertisements.count == 1)
-  }
-
-  @Test(arguments: [
-    (
-      "{apiVersion: metallb.io/v1beta1, kind: IPAdressPool, metadata: {name: a}}",
-      ConfigurationChangeError.unknownKind("IPAdressPool").description
-    ),
-    (
-      "{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: a}, spec: {addresses: x}}",
-      "IPAddressPool a: spec.addresses: "
-    ),
-    ("{metadata: {name: a}}", ConfigurationChangeError.missingKind.description),
-  ])
-  func `An error in a manifest names the field`(manifest: String, message: String) throws {
-    var sources = ConfigurationSources()
-    let error = #expect(throws: ConfigurationChangeError.self) {
-      for change in try ConfigurationChange.changes(objects: JSONValue.objects(manifest: manifest))
-      {
-        try sources.apply(change, namespace: "m")
-      }
-    }
-    #expect(error?.description.hasPrefix(message) == true)
-  }
-
   @Test func `Changes that cannot be planned are rejected`() throws {
     var sources = ConfigurationSources()
     func error(_ change: ConfigurationChange) -> ConfigurationChangeError? {
@@ -92,7 +35,6 @@ struct PlanReportTests {
       }
     }
     #expect(error(.put(["kind": "Pod"])) == .unknownKind("Pod"))
-    #expect(error(.put([:])) == .missingKind)
     #expect(error(.delete(kind: "pod", name: "a")) == .unknownKind("pod"))
     #expect(
       error(.delete(kind: "community", name: "a")) == .notFound(kind: "community", name: "a"))

@@ -1,38 +1,15 @@
 import ClusterConfiguration
 import CodingErrorText
 package import KubernetesAPI
-import KubernetesYAML
-import LegacyConfiguration
 import MetalLBAPI
 
 /// A proposed configuration change.
 package enum ConfigurationChange: Sendable, Hashable {
-  /// An object to create or to replace.
+  /// An object to create or to replace, as the API server would store it.
   case put(JSONValue)
   /// An object to delete. The kind is case-insensitive and may be singular or plural.
   case delete(kind: String, name: String)
-}
-
-extension ConfigurationChange {
-  /// Returns the changes that a manifest makes to the configuration. Objects of other kinds are skipped, because tools
-  /// such as Kustomize print entire installations.
-  ///
-  /// - Throws: ``ConfigurationChangeError/invalidSchema(kind:name:reason:)`` if an object does
-  ///   not match the schema of its kind.
-  package static func changes(objects: [JSONValue]) throws -> [ConfigurationChange] {
-    let objects = objects.filter(\.mayBeMetalLBConfiguration)
-    for object in objects {
-      // A schema mismatch can be detected without a cluster. Other errors are ignored here, because they depend on the
-      // cluster's state.
-      var sources = ConfigurationSources()
-      do throws(ConfigurationChangeError) {
-        try sources.apply(.put(object), namespace: "")
-      } catch {
-        if case .invalidSchema = error { throw error }
-      }
-    }
-    return objects.map { .put($0) }
-  }
+  case deleteService(NamespacedName)
 }
 
 extension JSONValue {
@@ -41,10 +18,12 @@ extension JSONValue {
   func decodeChangedObject<R: KubernetesResource>(
     _ type: R.Type, namespace: String
   ) throws(ConfigurationChangeError) -> R {
-    let name = self[path: ["metadata", "name"]]?.stringValue ?? ""
+    let name = namespacedName.name
     var decoded: R
     do {
-      decoded = try decode(type)
+      let isOldPeer = type == BGPPeer.self && self["apiVersion"] == "metallb.io/v1beta1"
+      let object = isOldPeer ? try BGPPeerConversion.convert(self, to: R.resource.apiVersion) : self
+      decoded = try object.decode(type)
     } catch {
       throw .invalidSchema(kind: R.resource.kind, name: name, reason: error.codingText)
     }
@@ -55,27 +34,11 @@ extension JSONValue {
     decoded.metadata.namespace = namespace
     return decoded
   }
-
-  /// Whether the object's kind configures MetalLB, or belongs to MetalLB's group.
-  fileprivate var mayBeMetalLBConfiguration: Bool {
-    let version = self["apiVersion"]?.stringValue ?? ""
-    switch self["kind"]?.stringValue {
-    case "Namespace": return true
-    case "ConfigMap":
-      guard let configMap = try? decode(ConfigMap.self) else { return false }
-      return [configMap].legacyConfiguration(named: LegacyDocument.configMapName) != nil
-    case "ServiceL2Status", "ServiceBGPStatus", "ConfigurationState": return false
-    // Keep an object without an `apiVersion`, so that it is validated instead of being silently skipped.
-    default: return version.isEmpty || version.hasPrefix("\(metalLBGroup)/")
-    }
-  }
 }
 
 /// The reason why a change cannot be planned.
 package enum ConfigurationChangeError: Error, Hashable {
-  case missingKind
-  /// The files contain no object that configures MetalLB.
-  case noConfiguration
+  case noObjects
   case unknownKind(String)
   case invalidSchema(kind: String, name: String, reason: String)
   /// The object to delete does not exist.
@@ -95,7 +58,7 @@ extension ConfigurationSources {
   ) throws(ConfigurationChangeError) {
     switch change {
     case .put(let object):
-      guard let name = object["kind"]?.stringValue else { throw .missingKind }
+      let name = object["kind"]?.stringValue ?? ""
       guard let kind = Self.changeableKinds.first(where: { $0.resource.kind == name }) else {
         throw .unknownKind(name)
       }
@@ -107,6 +70,7 @@ extension ConfigurationSources {
       }
       guard let kind else { throw .unknownKind(kindName) }
       try delete(kindName: kindName, name: name, namespace: namespace, kind: kind)
+    case .deleteService: break
     }
   }
 
@@ -149,11 +113,8 @@ extension ConfigurationSources {
 extension ConfigurationChangeError: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .missingKind: "an object in the input has no kind"
-    case .noConfiguration:
-      "the input contains no MetalLB configuration; provide IPAddressPools, advertisements, the MetalLB resource or the legacy ConfigMap"
-    case .unknownKind(let kind):
-      "unsupported kind \"\(kind)\"; supported kinds are IPAddressPool, AddressPool, L2Advertisement, BGPAdvertisement, BGPPeer, BFDProfile, Community, Namespace, MetalLB and ConfigMap"
+    case .noObjects: "the input contains no objects"
+    case .unknownKind(let kind): "the cluster has no resource type \"\(kind)\""
     case .invalidSchema(let kind, let name, let reason): "\(kind) \(name): \(reason)"
     case .notFound(let kind, let name): "cannot delete \(kind) \"\(name)\": not found"
     case .wrongNamespace(let kind, let name, let namespace):

@@ -12,14 +12,41 @@ package struct PlanReport: Sendable {
   /// The reasons why the change would be rejected, completely or in part.
   package var problems: [String]
   package var warnings: [String]
+  /// A sentence for each changed object whose effect cannot be predicted.
+  package private(set) var unverified: [String] = []
+  /// The objects of the input that cannot affect an address or a route.
+  package private(set) var skipped: [String] = []
+  /// The numbers of Services whose announcement was forecast, and of partly applied states that were checked.
+  private(set) var workCounts = (services: 0, orders: 0)
 
   /// Whether the result can change once the speakers have been queried.
   package private(set) var dependsOnSpeakers = false
 
   /// - Throws: ``ConfigurationChangeError`` for a change that cannot be planned.
+  package init(applying changeSet: ChangeSet, to state: ClusterState)
+    throws(ConfigurationChangeError)
+  {
+    var state = state
+    state.changedSecrets = changeSet.changedSecrets
+    try self.init(changeSet.changes, to: state)
+    // The webhooks see one object at a time, so a denial adds nothing to a problem of the whole change.
+    problems = changeSet.rejections + (problems.isEmpty ? changeSet.denials : problems)
+    warnings += changeSet.warnings
+    unverified = changeSet.unverified
+    skipped = changeSet.skipped
+  }
+
+  /// - Throws: ``ConfigurationChangeError`` for a change that cannot be planned.
   package init(_ changes: [ConfigurationChange], to state: ClusterState)
     throws(ConfigurationChangeError)
   {
+    guard !changes.isEmpty || !state.changedSecrets.isEmpty else {
+      let nothing = ConfigurationAssessment()
+      plan = AssignmentPlan(services: [], before: nothing, after: nothing)
+      problems = []
+      warnings = []
+      return
+    }
     var after = state
     for change in changes { try after.apply(change) }
     // Assemble the current configuration first to mimic a running controller. When an object becomes invalid, the
@@ -30,15 +57,21 @@ package struct PlanReport: Sendable {
     plan = AssignmentPlan(
       services: state.services, before: old, after: new,
       loadBalancerClass: state.loadBalancerClass, newLoadBalancerClass: after.loadBalancerClass,
-      areSpeakersDisabled: state.sources.areSpeakersDisabled)
-    problems = new.problems.filter { !old.problems.contains($0) }.map(\.description)
-    warnings = new.warnings.filter { !old.warnings.contains($0) }.map(\.description)
-    addLostAnnouncements(from: state, old, to: after, new)
-    plan.addAnnouncementChanges(
-      of: state.services, before: old.configuration, after: new.configuration
-    ) { service in
-      after.outlets(of: service, in: new.configuration)
-        .subtracting(state.outlets(of: service, in: old.configuration)).summary
+      areSpeakersDisabled: state.sources.areSpeakersDisabled,
+      edited: Array(after.changedServices.values), deleted: after.deletedServices)
+    let (oldProblems, oldWarnings) = (Set(old.problems), Set(old.warnings))
+    problems = new.problems.filter { !oldProblems.contains($0) }.map(\.description)
+    warnings = new.warnings.filter { !oldWarnings.contains($0) }.map(\.description)
+    addPendingServices(among: state.services)
+    if after.isUninstalled {
+      problems.append("deleting namespace \(state.cluster.location.namespace) would remove MetalLB")
+    }
+    let services = state.services(affectedBy: after, old: old.configuration, new: new.configuration)
+    workCounts.services = services.count
+    if !services.isEmpty { addLostAnnouncements(of: services, from: state, old, to: after, new) }
+    plan.addAnnouncementChanges(of: services, before: old.configuration, after: new.configuration) {
+      after.outlets(of: after.changedServices[$0.namespacedName] ?? $0, in: new.configuration)
+        .subtracting(state.outlets(of: $0, in: old.configuration)).summary
         .map { (.newlyAnnounced, $0) }
     }
     let sharingDenial =
@@ -51,13 +84,25 @@ package struct PlanReport: Sendable {
     }
     guard problems.isEmpty else { return }
     problems = ConfigurationAdmission.deletionDenials(before: state.sources, after: after.sources)
-    let partial = PartialApply.states(of: changes, from: state)
-    problems += orderProblems(in: partial, from: state, old: old, new: new)
+    let partial = PartialApply.states(
+      of: changes, from: state, old: old.configuration, new: new.configuration)
+    workCounts.orders = partial.count
+    problems += orderProblems(in: partial, from: state, to: after, old: old, new: new)
+  }
+
+  /// Adds the Services of the input that would get no address. That is an error unless they are already pending.
+  private mutating func addPendingServices(among stored: [Service]) {
+    let existing = Set(stored.filter { $0.effectiveType == .loadBalancer }.map(\.namespacedName))
+    for (name, reason) in plan.pendingReasons.sorted(by: { $0.key < $1.key }) {
+      let message = "Service \(name) would get no address: \(reason)"
+      if existing.contains(name) { warnings.append(message) } else { problems.append(message) }
+    }
   }
 
   /// Adds the Services that keep their addresses, but whose announcement would fail or cannot be verified.
   private mutating func addLostAnnouncements(
-    from state: ClusterState, _ old: ConfigurationAssessment, to after: ClusterState,
+    of services: [Service], from state: ClusterState, _ old: ConfigurationAssessment,
+    to after: ClusterState,
     _ new: ConfigurationAssessment
   ) {
     let current = state.side(with: old)
@@ -73,14 +118,19 @@ package struct PlanReport: Sendable {
     var changes: [NamespacedName: (AssignmentPlan.Change.Kind, String)] = [:]
     var lostPeers: Set<String> = []
     // A Service that no advertisement selects has nothing to lose.
-    for service in state.services
-    where state.outlets(of: service, in: old.configuration).summary != nil {
+    for service in services where state.outlets(of: service, in: old.configuration).summary != nil {
+      let name = service.namespacedName
+      let updated = after.changedServices[name] ?? service
+      guard !after.deletedServices.contains(name), updated.effectiveType == service.effectiveType
+      else {
+        changes[name] = (.notAnnounced, "it would no longer be a load balancer")
+        continue
+      }
       let layer2 = forecast.layer2Outcome(of: service)
       let bgp = forecast.bgpOutcome(of: service)
       lostPeers.formUnion(bgp.lostPeers)
       let isAnnounced = layer2 != .unused || bgp.outcome != .unused
-      let name = service.namespacedName
-      let isSelected = after.outlets(of: service, in: new.configuration).summary != nil
+      let isSelected = after.outlets(of: updated, in: new.configuration).summary != nil
       switch [layer2, bgp.outcome].worst {
       case .broken(let reason): changes[name] = (.notAnnounced, reason)
       case .unverified(let reason): changes[name] = (.notVerified, reason)
@@ -92,16 +142,18 @@ package struct PlanReport: Sendable {
           .notVerified, "it would no longer be announced \(way), which its clients may need"
         )
       case .safe, .unused:
-        guard isAnnounced, !unpredictableFields.isEmpty else { break }
-        let fields = unpredictableFields.formattedList()
-        changes[name] = (.notVerified, "the effect of changing \(fields) cannot be predicted")
+        let fields = unpredictableFields + updated.unpredictableChanges(from: service)
+        guard isAnnounced, !fields.isEmpty else { break }
+        changes[name] = (
+          .notVerified, "the effect of changing \(fields.formattedList()) cannot be predicted"
+        )
       }
     }
     plan.addAnnouncementChanges(
-      of: state.services, before: old.configuration, after: new.configuration
+      of: services, before: old.configuration, after: new.configuration
     ) { changes[$0.namespacedName] }
     // Even an addition can send traffic to a node that is known to be faulty.
-    let addresses = state.services.flatMap(\.ingressIPs).compactMap { IPAddress($0) }
+    let addresses = services.flatMap(\.ingressIPs).compactMap { IPAddress($0) }
     let keepsAdvertisements = addresses.allSatisfy { address in
       let pools = [old, new].map { $0.configuration.pool(containing: address) }
       return pools[0]?.l2Advertisements == pools[1]?.l2Advertisements
@@ -110,7 +162,9 @@ package struct PlanReport: Sendable {
     let keepsSessions =
       current.view.members == next.view.members
       && old.configuration.peers == new.configuration.peers
-    dependsOnSpeakers = !changes.isEmpty || !keepsAdvertisements || !keepsSessions
+    dependsOnSpeakers =
+      !changes.isEmpty || !keepsAdvertisements || !keepsSessions
+      || services.contains { after.changedServices[$0.namespacedName] != nil }
     warnings += lostPeers.sorted().map {
       "BGPPeer \($0) would lose routes that other peers keep"
     }
@@ -118,7 +172,8 @@ package struct PlanReport: Sendable {
 
   /// Returns the denials, changes of address and announcements that occur only in a certain order of the objects.
   private func orderProblems(
-    in states: [PartialApply], from state: ClusterState, old: ConfigurationAssessment,
+    in states: [PartialApply], from state: ClusterState, to after: ClusterState,
+    old: ConfigurationAssessment,
     new: ConfigurationAssessment
   ) -> [String] {
     let affected = Set(plan.changes.map(\.service))
@@ -137,7 +192,8 @@ package struct PlanReport: Sendable {
         effects = AssignmentPlan(
           services: state.services, before: old, transient: transient, after: new,
           loadBalancerClass: state.loadBalancerClass,
-          areSpeakersDisabled: state.sources.areSpeakersDisabled
+          areSpeakersDisabled: state.sources.areSpeakersDisabled,
+          edited: Array(after.changedServices.values), deleted: after.deletedServices
         ).changes.filter { $0.kind.isDisruptive && !affected.contains($0.service) }.map(
           \.description)
         effects += state.services.compactMap { service in
@@ -157,5 +213,7 @@ package struct PlanReport: Sendable {
   package var isDisruptive: Bool { plan.isDisruptive || !problems.isEmpty }
 
   /// Whether the effect on every working announcement could be predicted.
-  package var isVerified: Bool { !plan.changes.contains { $0.kind == .notVerified } }
+  package var isVerified: Bool {
+    unverified.isEmpty && !plan.changes.contains { $0.kind == .notVerified }
+  }
 }

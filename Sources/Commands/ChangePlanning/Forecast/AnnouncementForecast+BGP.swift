@@ -8,15 +8,9 @@ extension AnnouncementForecast {
   /// One address that one node advertises to one peer.
   private struct Route {
     var node: String
-    var peer: ConfiguredPeer
+    var peer: SessionIndex.Peer
     var address: IPAddress
     var advertisements: [ConfiguredBGPAdvertisement]
-
-    /// Returns whether both routes go to one router, even if its BGPPeer has been renamed or edited.
-    func hasRouter(of other: Route) -> Bool {
-      peer.name == other.peer.name
-        || peer.endpoint == other.peer.endpoint && peer.vrf == other.peer.vrf
-    }
 
     /// Returns whether a router's filters that accept `other` also accept this route. They typically check the length of
     /// the prefix and require communities.
@@ -29,6 +23,23 @@ extension AnnouncementForecast {
             && old.extendedCommunities.allSatisfy(new.extendedCommunities.contains)
         }
       }
+    }
+  }
+
+  /// Routes that can be looked up by their router.
+  private struct RouteTable {
+    private let byName: [String: [Route]]
+    private let byRouter: [Int: [Route]]
+
+    init(_ routes: [Route]) {
+      byName = Dictionary(grouping: routes, by: \.peer.name)
+      byRouter = Dictionary(grouping: routes, by: \.peer.router)
+    }
+
+    /// Returns the routes to the router of a peer, even if its BGPPeer has been renamed or edited.
+    func routes(to peer: SessionIndex.Peer) -> [Route] {
+      byName[peer.name, default: []]
+        + byRouter[peer.router, default: []].filter { $0.peer.name != peer.name }
     }
   }
 
@@ -50,9 +61,9 @@ extension AnnouncementForecast {
 
   /// Returns the outcome, and the peers that would lose a route although others keep it.
   func bgpOutcome(of service: Service) -> (outcome: Outcome, lostPeers: Set<String>) {
-    let old = routing(of: service, in: before)
-    let working = old?.routes.filter { session(of: $0)?.isDown != true } ?? []
-    guard let new = routing(of: service, in: after) else {
+    let old = routing(of: service, in: before, sessions.before)
+    let working = old?.routes.filter { session(of: $0) != .down } ?? []
+    guard let new = routing(of: service, in: after, sessions.after) else {
       return (working.isEmpty ? .unused : .ended, [])
     }
     // A temporary failure, such as a dead node, must not hide a lasting one.
@@ -67,50 +78,58 @@ extension AnnouncementForecast {
     for (address, current) in working.groups(by: \.address) {
       let next = new.routes.filter { $0.address == address }
       guard !next.isEmpty else { return (.broken(new.obstacle ?? ""), []) }
-      let lost = current.filter { route in !next.contains(where: route.hasRouter) }
-      lostPeers.formUnion(lost.map(\.peer.name))
       outcomes += failures(of: next, newTo: current)
-      for (_, routes) in current.groups(by: \.peer.name)
-      where !lost.contains(where: routes[0].hasRouter) {
-        let successors = next.filter(routes[0].hasRouter)
-        let isUnchanged = routes.allSatisfy { route in successors.contains { continues(route, $0) }
+      let (currentTable, nextTable) = (RouteTable(current), RouteTable(next))
+      var lost: [SessionIndex.Peer] = []
+      for (_, routes) in current.groups(by: \.peer.name) {
+        let successors = nextTable.routes(to: routes[0].peer)
+        let successorsByNode = Dictionary(grouping: successors, by: \.node)
+        let isUnchanged = routes.allSatisfy { route in
+          successorsByNode[route.node, default: []].contains {
+            $0.peer.settings == route.peer.settings && $0.passesFilters(of: route)
+          }
         }
-        if !isUnchanged { outcomes.append(outcome(ofRelyingOn: successors, insteadOf: routes)) }
+        if successors.isEmpty {
+          lost.append(routes[0].peer)
+        } else if !isUnchanged {
+          outcomes.append(outcome(ofRelyingOn: successors, insteadOf: RouteTable(routes)))
+        }
       }
-      for (name, routes) in lost.groups(by: \.peer.name) {
-        // Only a router in the same network can be expected to serve the same clients.
-        let peer = routes[0].peer
-        let spares = next.filter { $0.peer.peerASN == peer.peerASN && $0.peer.vrf == peer.vrf }
+      lostPeers.formUnion(lost.map(\.name))
+      // Only a router in the same network can be expected to serve the same clients.
+      for (network, peers) in lost.groups(by: \.network) {
+        let spares = next.filter { $0.peer.network == network }
         outcomes.append(
           spares.isEmpty
-            ? .unverified("\(name) would lose the route, and no other peer in its AS would have it")
-            : outcome(ofRelyingOn: spares, insteadOf: current))
+            ? .unverified(
+              "\(peers[0].name) would lose the route, and no other peer in its AS would have it")
+            : outcome(ofRelyingOn: spares, insteadOf: currentTable))
       }
     }
     return (outcomes.worst, lostPeers)
   }
 
-  private func routing(of service: Service, in side: Side) -> Routing? {
+  private func routing(of service: Service, in side: Side, _ peers: SessionIndex.Peers) -> Routing?
+  {
+    let service = side.changedServices[service.namespacedName] ?? service
     let usable = endpoints(of: service)
     guard
       let eligible = try? side.cluster.snapshot(of: service, endpoints: usable).eligibility.get()
     else { return nil }
     let advertisements = eligible.pool.bgpAdvertisements(selecting: service)
     guard !advertisements.isEmpty else { return nil }
-    let eligibility = BGPEligibility(of: service, usable, in: side.cluster, side.view)
+    let eligibility = BGPEligibility(
+      of: service, usable, in: side.cluster, side.view, peers: peers.selection)
     var routes: [Route] = []
     for (node, names) in eligibility.peersByNode.sorted(by: { $0.key < $1.key }) {
       let labels = side.view.nodes[node]?.labels ?? [:]
-      for var peer in side.cluster.configuration.peers where names.contains(peer.name) {
-        // No current session has these settings.
-        if peer.passwordSecret.map(side.changedSecrets.contains) == true {
-          peer.passwordSecret = ""
-        }
+      for peer in peers.selection[node] where names.contains(peer.name) {
+        guard let indexed = peers.byName[peer.name] else { continue }
         let applicable = advertisements.filter {
           $0.selectsNode(labels: labels) && $0.selectsPeer(peer.name)
         }
         routes += eligible.addresses.filter { peer.families.contains($0.family) }.map {
-          Route(node: node, peer: peer, address: $0, advertisements: applicable)
+          Route(node: node, peer: indexed, address: $0, advertisements: applicable)
         }
       }
     }
@@ -118,19 +137,13 @@ extension AnnouncementForecast {
       addresses: eligible.addresses, routes: routes, withholdReasons: eligibility.withholdReasons)
   }
 
-  /// Returns the current session that would carry a route, or nil if the route needs a new or different session.
-  private func session(of route: Route) -> SessionReport.Session? {
-    sessions[route.node]?.first { $0.settings.sessionSettings == route.peer.sessionSettings }
-  }
-
-  private func continues(_ old: Route, _ new: Route) -> Bool {
-    new.node == old.node && new.peer.sessionSettings == old.peer.sessionSettings
-      && new.passesFilters(of: old)
+  private func session(of route: Route) -> SessionIndex.State? {
+    sessions.state(from: route.node, to: route.peer)
   }
 
   /// Returns the failures that are known in advance: all sessions are down, or a faulty node starts to attract traffic.
   private func failures(of routes: [Route], newTo current: [Route] = []) -> [Outcome] {
-    if let route = routes.first, routes.allSatisfy({ session(of: $0)?.isDown == true }) {
+    if let route = routes.first, routes.allSatisfy({ session(of: $0) == .down }) {
       return [
         .broken(
           "it would depend on the session from \(route.node) to \(route.peer.name), which is down")
@@ -141,22 +154,25 @@ extension AnnouncementForecast {
   }
 
   /// Returns whether at least one of the routes is known to work.
-  private func outcome(ofRelyingOn routes: [Route], insteadOf current: [Route]) -> Outcome {
-    routes.map { route in
-      let name = "the session from \(route.node) to \(route.peer.name)"
-      guard let session = session(of: route) else {
-        return .unverified("it would depend on \(name), which would be new or have other settings")
-      }
-      if session.isDown { return .broken("it would depend on \(name), which is down") }
-      guard session.isEstablished else {
-        return .unverified("it would depend on \(name), which is not known to be established")
-      }
-      guard current.contains(where: { route.hasRouter(of: $0) && route.passesFilters(of: $0) })
-      else {
-        return .unverified("\(route.peer.name) would get a route that its filters may reject")
-      }
-      return outcome(ofMovingTo: route.node)
-    }.best ?? .safe
+  private func outcome(ofRelyingOn routes: [Route], insteadOf current: RouteTable) -> Outcome {
+    var outcomes: [Outcome] = []
+    for route in routes where outcomes.last != .safe {
+      outcomes.append(outcome(ofRelyingOn: route, insteadOf: current))
+    }
+    return outcomes.best ?? .safe
+  }
+
+  private func outcome(ofRelyingOn route: Route, insteadOf current: RouteTable) -> Outcome {
+    let prefix = "it would depend on the session from \(route.node) to \(route.peer.name)"
+    switch session(of: route) {
+    case nil: return .unverified("\(prefix), which would be new or have other settings")
+    case .down: return .broken("\(prefix), which is down")
+    case .unknown: return .unverified("\(prefix), which is not known to be established")
+    case .established:
+      return current.routes(to: route.peer).contains(where: route.passesFilters)
+        ? outcome(ofMovingTo: route.node)
+        : .unverified("\(route.peer.name) would get a route that its filters may reject")
+    }
   }
 }
 
@@ -168,28 +184,5 @@ extension BGPCommunity {
     case .standard(let first, let second): first == 65_535 || second == 666
     case .large: false
     }
-  }
-}
-
-extension ConfiguredPeer {
-  /// The peer without the settings that cannot keep a session from being established or from carrying traffic. A change
-  /// to any other field is treated as a new session.
-  fileprivate var sessionSettings: ConfiguredPeer {
-    var peer = self
-    peer.nodeSelectors = []
-    peer.name = ""
-    peer.source = ConfigurationObject(reference: ObjectReference())
-    peer.timers.hold = nil
-    peer.timers.keepalive = nil
-    peer.timers.connect = nil
-    peer.gracefulRestart = nil
-    peer.gracefulRestartTime = .zero
-    peer.bfdProfile?.name = ""
-    peer.bfdProfile?.source = peer.source
-    peer.bfdProfile?.receiveInterval = nil
-    peer.bfdProfile?.transmitInterval = nil
-    peer.bfdProfile?.echoInterval = nil
-    peer.bfdProfile?.detectMultiplier = nil
-    return peer
   }
 }

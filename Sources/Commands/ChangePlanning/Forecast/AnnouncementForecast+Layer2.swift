@@ -92,6 +92,7 @@ extension AnnouncementForecast {
   }
 
   private func election(for service: Service, in side: Side) -> Election? {
+    let service = side.changedServices[service.namespacedName] ?? service
     let snapshot = side.cluster.snapshot(of: service, endpoints: endpoints(of: service))
     guard let eligible = try? snapshot.eligibility.get(),
       let eligibility = try? side.cluster.layer2Policy.eligibility(of: snapshot, cluster: side.view)

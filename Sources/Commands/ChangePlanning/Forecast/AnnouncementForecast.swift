@@ -15,6 +15,8 @@ struct AnnouncementForecast {
     var view: ClusterView
     /// The names of the Secrets whose BGP password may differ from the one in use.
     var changedSecrets: Set<String> = []
+    /// The Services that differ from the stored ones.
+    var changedServices: [NamespacedName: Service] = [:]
   }
 
   /// The effect of the change on one protocol of one Service.
@@ -34,8 +36,7 @@ struct AnnouncementForecast {
   let after: Side
   let readiness: NodeReadiness
   let model: AnnouncementModel
-  /// The current sessions, keyed by node name.
-  let sessions: [String: [SessionReport.Session]]
+  let sessions: SessionIndex
   private let endpoints: [NamespacedName: UsableEndpoints]
 
   /// - Parameter endpoints: The endpoints of the Services whose `externalTrafficPolicy` is `Local`.
@@ -48,7 +49,7 @@ struct AnnouncementForecast {
     self.endpoints = endpoints
     self.readiness = readiness
     model = AnnouncementModel(before.cluster)
-    sessions = Dictionary(grouping: SessionReport(before.cluster).sessions, by: \.node)
+    sessions = SessionIndex(before: before, after: after)
   }
 
   /// Returns nil for a Service without endpoints, so that it is checked as if its Pods could run on any node.

@@ -102,10 +102,12 @@ extension ClusterSnapshot {
 
   /// Returns the nodes that may announce a Service over any protocol.
   package func candidates(
-    for service: Service, endpoints: UsableEndpoints?, in view: ClusterView
+    for service: Service, endpoints: UsableEndpoints?, in view: ClusterView,
+    peers: PeerSelection? = nil
   ) -> Set<String> {
     let layer2 = (try? eligibility(of: service, endpoints: endpoints, in: view))?.order ?? []
+    guard !view.members.isSubset(of: layer2) else { return Set(layer2) }
     return Set(layer2).union(
-      BGPEligibility(of: service, endpoints, in: self, view).peersByNode.keys)
+      BGPEligibility(of: service, endpoints, in: self, view, peers: peers).peersByNode.keys)
   }
 }

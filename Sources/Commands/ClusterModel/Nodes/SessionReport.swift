@@ -20,8 +20,6 @@ package struct SessionReport: Sendable {
   package private(set) var emptyReason: EmptyReason?
   /// The peers that select no node with a speaker. Empty if there are no sessions at all.
   package private(set) var peersWithoutSessions: [String] = []
-  /// The nodes that a peer's node selectors exclude, each paired with that peer.
-  package private(set) var unselectedNodes: [(node: String, peer: String)] = []
   /// The validation errors, keyed by BGPPeer name.
   package private(set) var invalidPeerErrors: [String: String] = [:]
   /// The reason why peers may be missing from the report, or nil if all of them are known.
@@ -32,6 +30,10 @@ package struct SessionReport: Sendable {
   package let hasSessionState: Bool
   private let nodeNames: [String]
   private let peerNames: [String]
+  let selection: PeerSelection
+  /// The nodes that have a speaker, or may have one.
+  private var speakerNodes: [String] = []
+  private var filterName: String?
 
   /// - Parameters:
   ///   - responses: The session state reported by each speaker, keyed by node name.
@@ -43,6 +45,8 @@ package struct SessionReport: Sendable {
     let states = Dictionary(grouping: cluster.bgpSessionStates.items, by: \.status?.node)
     nodeNames = cluster.knownNodes.map(\.metadata.name).sorted()
     peerNames = cluster.configuration.peers.map(\.name).sorted()
+    let labels = (cluster.nodes ?? []).map { ($0.metadata.name, $0.metadata.labels) }
+    selection = PeerSelection(cluster.configuration.peers, nodes: Dictionary(labels) { $1 })
     let advertisements = cluster.configuration.pools.flatMap(\.bgpAdvertisements)
     hasSessionState = !states.isEmpty || responses.values.contains { $0.peers != nil }
     for problem in cluster.invalidPeers {
@@ -61,11 +65,8 @@ package struct SessionReport: Sendable {
         } else {
           queryFailures[name].map { "cannot query the speaker: \($0.text)" }
         }
-      for peer in cluster.configuration.peers {
-        guard peer.selectsNode(labels: node.metadata.labels) else {
-          unselectedNodes.append((name, peer.name))
-          continue
-        }
+      speakerNodes.append(name)
+      for peer in selection[name] {
         sessions.append(
           Session(
             peer, on: node,
@@ -109,11 +110,20 @@ package struct SessionReport: Sendable {
           + (all.isEmpty ? "" : "; available: \(all)"))
     }
     sessions.removeAll { ![$0.node, $0.peer, $0.address].contains(name) }
-    unselectedNodes.removeAll { ![$0.node, $0.peer].contains(name) }
+    filterName = name
     peersWithoutSessions.removeAll { $0 != name }
     invalidPeerErrors = invalidPeerErrors.filter { $0.key == name }
     filterMatchesNodeWithoutPeers = sessions.isEmpty && nodeNames.contains(name)
     if sessions.isEmpty, emptyReason == nil { emptyReason = .notSelected }
+  }
+
+  /// The nodes that a peer's node selectors exclude, each paired with that peer.
+  package var unselectedNodes: [(node: String, peer: String)] {
+    speakerNodes.flatMap { node in
+      let selected = Set(selection[node].map(\.name))
+      return peerNames.filter { !selected.contains($0) && [nil, node, $0].contains(filterName) }
+        .map { (node, $0) }
+    }
   }
 
   /// The peers whose session is down, keyed by node name.

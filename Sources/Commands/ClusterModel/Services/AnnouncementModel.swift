@@ -20,6 +20,7 @@ package struct AnnouncementModel: Sendable {
   let layer2Statuses: [NamespacedName?: [ServiceL2Status]]
   let bgpStatuses: [NamespacedName?: [ServiceBGPStatus]]
   let downPeersByNode: [String: Set<String>]
+  let peers: PeerSelection
 
   /// Indexes all status objects and sessions, which takes linear time. Create one model for a snapshot, and pass it on.
   package init(_ cluster: ClusterSnapshot) {
@@ -34,7 +35,9 @@ package struct AnnouncementModel: Sendable {
       else { return object.service }
       return NamespacedName(namespace: namespace, name: name)
     }
-    downPeersByNode = SessionReport(cluster).downPeersByNode
+    let sessions = SessionReport(cluster)
+    downPeersByNode = sessions.downPeersByNode
+    peers = sessions.selection
   }
 
   /// The announcement of a Service. Pass nil for endpoints that were not read.

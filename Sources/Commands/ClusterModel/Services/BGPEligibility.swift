@@ -15,9 +15,10 @@ package struct BGPEligibility {
   /// - Parameters:
   ///   - endpoints: The Service's endpoints, or nil if the user may not read them.
   ///   - view: The cluster view. It is passed in because it is expensive to compute.
+  ///   - peers: The peers of the view's nodes. Pass them to evaluate many Services.
   package init(
     of service: Service, _ endpoints: UsableEndpoints?, in cluster: ClusterSnapshot,
-    _ view: ClusterView
+    _ view: ClusterView, peers: PeerSelection? = nil
   ) {
     var snapshot = cluster.snapshot(of: service, endpoints: endpoints)
     if endpoints == nil { snapshot.endpoints.hasAny = true }
@@ -29,6 +30,8 @@ package struct BGPEligibility {
         withholdReasons[node] = .node(.noSpeaker)
       }
     }
+    let peers =
+      peers ?? PeerSelection(cluster.configuration.peers, nodes: view.nodes.mapValues(\.labels))
     for node in view.members {
       let policy = BGPAnnouncementPolicy(
         node: node, ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel)
@@ -37,8 +40,8 @@ package struct BGPEligibility {
       case .announce(let announcement):
         let labels = view.nodes[node]?.labels ?? [:]
         let applicable = advertisements.filter { $0.selectsNode(labels: labels) }
-        let selectedPeers = cluster.configuration.peers.filter { peer in
-          peer.selectsNode(labels: labels) && applicable.contains { $0.selectsPeer(peer.name) }
+        let selectedPeers = peers[node].filter { peer in
+          applicable.contains { $0.selectsPeer(peer.name) }
         }
         if !selectedPeers.isEmpty { peersByNode[node] = Set(selectedPeers.map(\.name)) }
         for peer in selectedPeers { recordPrefixes(of: announcement, to: peer) }

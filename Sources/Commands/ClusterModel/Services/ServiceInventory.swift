@@ -186,7 +186,8 @@ package struct ServiceInventory: Sendable {
       rows[index].update(from: model, endpoints: usable)
       guard rows[index].state == .notAnnounced else { continue }
       let service = rows[index].service
-      let candidates = cluster.candidates(for: service, endpoints: usable, in: fullView)
+      let candidates = cluster.candidates(
+        for: service, endpoints: usable, in: fullView, peers: model.peers)
       rows[index].candidates = candidates
       let layer2 = rows[index].configuredPool?.l2Advertisements(selecting: service) ?? []
       // Any candidate can be the layer 2 owner, whereas every BGP candidate has its own status object.

@@ -70,7 +70,9 @@ package struct ServiceModel {
   > {
     guard cluster.hasStatusObjects(for: .bgp) else {
       return inferred(from: BGPAdvertisement.resource, BGPPeer.resource) {
-        let peers = BGPEligibility(of: service, endpoints, in: cluster, model.view).peersByNode
+        let peers = BGPEligibility(
+          of: service, endpoints, in: cluster, model.view, peers: model.peers
+        ).peersByNode
         return Set(peers.filter { node, peers in peers.contains { counts(node, $0) } }.keys)
       }
     }

@@ -1,4 +1,4 @@
-import KubernetesAPI
+package import KubernetesAPI
 
 extension JSONValue {
   /// The kinds with which Flux, K3s, Argo CD and kustomize declare a Helm release, keyed by API group.
@@ -9,7 +9,7 @@ extension JSONValue {
   ]
 
   /// Whether the object declares a Helm release for a deployment tool.
-  var declaresHelmRelease: Bool {
+  package var declaresHelmRelease: Bool {
     let group = (self["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }
     return Self.helmReleaseKinds[group, default: []].contains(self["kind"]?.stringValue ?? "")
   }

@@ -1,0 +1,190 @@
+"""`plan -f` and `plan --delete` for every kind of input, against an API server without speakers."""
+
+import json
+
+import pytest
+import yaml
+
+from harness import NAMESPACE
+from harness.api import LOAD_BALANCER_SPEC, metallb_object, new_object
+from harness.commands import attempt, run
+from harness.installers import workload
+
+pytestmark = [pytest.mark.ci, pytest.mark.usefixtures("cluster")]
+DNS = [{"name": "tcp", "port": 53, "protocol": "TCP"}, {"name": "udp", "port": 53, "protocol": "UDP"}]
+LABELS = {"app": "web"}
+
+
+def pool(name="gold", **spec):
+    return metallb_object("IPAddressPool", name, **({"addresses": ["192.0.2.0/28"]} | spec))
+
+
+def service(name="web", namespace="shop", address=None, **spec):
+    annotations = {"metallb.io/loadBalancerIPs": address} if address else None
+    spec = LOAD_BALANCER_SPEC | {"selector": LABELS, "ports": DNS} | spec
+    return new_object("v1", "Service", name, namespace, annotations=annotations, spec=spec)
+
+
+def backend(image="web:1", **spec):
+    template = {"metadata": {"labels": LABELS}, "spec": {"containers": [{"name": "web", "image": image}]}}
+    return new_object(
+        "apps/v1", "Deployment", "web", "shop", spec={"selector": {"matchLabels": LABELS}, "template": template} | spec
+    )
+
+
+def speaker(**pod):
+    item = workload("DaemonSet", "speaker", {"app": "metallb", "component": "speaker"}, NAMESPACE)
+    item["spec"]["template"]["spec"] |= pod
+    return item
+
+
+def peer(**spec):
+    return metallb_object("BGPPeer", "router", myASN=64500, peerASN=64512, peerAddress="10.0.0.1", **spec)
+
+
+def secret(name, **data):
+    return new_object("v1", "Secret", name, NAMESPACE, stringData=data)
+
+
+def config_map(name, namespace=NAMESPACE, **data):
+    return new_object("v1", "ConfigMap", name, namespace, data=data)
+
+
+INSTALLED = [
+    new_object("v1", "Namespace", "shop"),
+    pool(),
+    metallb_object("L2Advertisement", "gold", ipAddressPools=["gold"]),
+    peer(passwordSecret={"name": "bgp"}),
+    secret("bgp", password="hunter2"),
+    secret("memberlist", secretkey="old"),
+    config_map("metallb-excludel2", list="a"),
+    speaker(),
+    service(),
+    backend(),
+]
+
+
+@pytest.fixture(scope="module")
+def installed(shared_control_plane):
+    """The objects of INSTALLED, with a field that `kubectl patch` has set, and a user who may only read."""
+    plane = shared_control_plane
+    plane.install_crds()
+    plane.define("helm.toolkit.fluxcd.io/v2", "HelmRelease")
+    plane.create_node("node", "192.0.2.100")
+    plane.create_pod("speaker-1", "node", "192.0.2.100")
+    kubectl = f"kubectl --kubeconfig {plane.kubeconfig} --cache-dir {plane.directory}/cache"
+    run(f"{kubectl} apply -f -", input=yaml.safe_dump_all(INSTALLED))
+    plane.api.patch("Service", "web", "shop", status={"loadBalancer": {"ingress": [{"ip": "192.0.2.3"}]}})
+    plane.api.patch("IPAddressPool", "gold", spec={"serviceAllocation": {"namespaces": ["shop", "new"]}})
+    plane.api.apply(pool("flux", addresses=["198.51.100.0/28"], autoAssign=False))
+    rules = [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list"]}]
+    plane.api.apply(new_object("rbac.authorization.k8s.io/v1", "ClusterRole", "read", rules=rules))
+    run(f"{kubectl} create clusterrolebinding read --clusterrole=read --user=reader")
+
+
+@pytest.fixture
+def cluster(installed, control_plane, monkeypatch):
+    monkeypatch.setenv("METALLB_NAMESPACE", NAMESPACE)
+
+
+def plan(items, *options):
+    result = attempt(["metallb", "plan", "-f", "-", *options], input=yaml.safe_dump_all(items))
+    return result.returncode, result.stdout + result.stderr
+
+
+def case(name, items, status, text):
+    return pytest.param(items, status, text, id=name)
+
+
+FORECASTS = [
+    case("unchanged", INSTALLED, 0, "No Service addresses would change"),
+    case("pinned outside", [pool(), service(address="203.0.113.7")], 2, "Loses"),
+    case("pinned elsewhere", [service(address="192.0.2.9")], 2, "192.0.2.9"),
+    case("no load balancer", [service(type="ClusterIP", allocateLoadBalancerNodePorts=None)], 2, "Loses"),
+    case("removed ports", [service(ports=[{"name": "web", "port": 80}])], 1, "spec.ports"),
+    case("new service", [service("more")], 0, "Gains"),
+    case("patched field", [service("more", "default")], 2, "would get no address"),
+    case("changed pool keeps patched field", [pool(avoidBuggyIPs=True), service("more", "default")], 2, "would get no address"),
+    case("new namespace", [new_object("v1", "Namespace", "new"), service("more", "new")], 0, "Gains"),
+    case(
+        "field no longer applied",
+        [metallb_object("L2Advertisement", "gold", ipAddressPoolSelectors=[{"matchLabels": LABELS}])],
+        2,
+        "NotAnnounced",
+    ),
+    case("speakers", [speaker(nodeSelector={"rack": "a"})], 1, "changing DaemonSet"),
+]
+REJECTIONS = [
+    case(
+        "unknown field",
+        [metallb_object("AddressPool", "old", protocol="layer2", addresses=["10.9.0.0/28"], tolerations=[])],
+        2,
+        "spec.tolerations",
+    ),
+    case("unknown field in a patch", [peer(password="hunter2", port=1)], 2, 'unknown field "spec.port"'),
+    case("invalid name", [pool("Silver", addresses=["10.9.0.0/28"])], 2, "metadata.name"),
+    case("wrong type", [pool(addresses="192.0.2.0/28")], 2, "spec.addresses"),
+    case("immutable field", [service(clusterIP="10.96.9.9", clusterIPs=["10.96.9.9"])], 2, "spec.clusterIPs"),
+    case("misspelled group", [pool() | {"apiVersion": "metalb.io/v1beta1"}], 2, "has no kind IPAddressPool"),
+    case("no kind", [{"apiVersion": "v1", "metadata": {"name": "a"}}], 2, "kind is missing"),
+    case("missing namespace", [service("more", "new")], 2, "not found"),
+]
+OTHER_KINDS = [
+    case(
+        "unrelated",
+        [config_map("settings", "shop", a="b"), backend("web:2")],
+        0,
+        "ConfigMap shop/settings and Deployment shop/web",
+    ),
+    case("no replicas", [backend(replicas=0)], 1, "may lose the Pods"),
+    case("gossip key", [secret("memberlist", secretkey="new")], 1, "changing Secret"),
+    case("excluded interfaces", [config_map("metallb-excludel2", list="b")], 1, "changing ConfigMap"),
+    case("node", [new_object("v1", "Node", "node", labels={"rack": "a"})], 1, "changing Node node"),
+    case("helm", [new_object("helm.toolkit.fluxcd.io/v2", "HelmRelease", "metallb", "shop")], 1, "rendered manifests"),
+    case("twice", [pool(autoAssign=False), pool()], 1, "different versions"),
+    case("server-side apply", [pool("flux", addresses=["198.51.100.0/28"])], 0, "spec.autoAssign of IPAddressPool"),
+]
+
+
+@pytest.mark.parametrize(("items", "status", "text"), FORECASTS + REJECTIONS + OTHER_KINDS)
+def test_plan_previews_a_file(items, status, text):
+    actual, output = plan(items)
+    assert actual == status and text in output, output
+    assert "hunter2" not in output and ("would change." in output) <= (status == 0)
+
+
+@pytest.mark.parametrize(("items", "status", "text"), FORECASTS)
+def test_a_user_who_may_not_write_gets_the_same_forecast(items, status, text):
+    actual, output = plan(items, "--as", "reader")
+    assert actual == status and text in output, output
+    assert ("the API server has not checked" in output) == (items is not INSTALLED)
+
+
+@pytest.mark.parametrize(
+    ("selection", "status", "text"),
+    [
+        ("ipaddresspools,l2advertisements", 2, "NotAnnounced"),
+        ("bgppeers", 0, "No Service addresses would change"),
+        ("daemonsets", 1, "deleting DaemonSet"),
+        ("crd ipaddresspools.metallb.io", 1, "deleting CustomResourceDefinition"),
+        ("nodes", 1, "--drain"),
+        ("namespace shop", 2, "Loses"),
+        (f"namespace {NAMESPACE}", 2, "would remove MetalLB"),
+        ("clusterrole read", 0, "skipped"),
+    ],
+)
+def test_plan_accepts_the_names_that_kubectl_prints(selection, status, text):
+    result = attempt(f'metallb plan --delete "$(kubectl get -n {NAMESPACE} {selection} -o name)" 2>&1')
+    assert result.returncode == status and text in result.stdout, result.stdout
+
+
+def test_plan_changes_nothing(control_plane):
+    def versions():
+        kinds = "IPAddressPool", "Service", "Secret", "Namespace"
+        return [item["metadata"]["resourceVersion"] for kind in kinds for item in control_plane.api.list(kind, "")]
+
+    before = versions()
+    items = [pool(autoAssign=False), service("more"), secret("bgp", password="new"), new_object("v1", "Namespace", "new")]
+    status, output = plan(items, "--delete", "svc/shop/web", "-o", "json")
+    assert status == 2 and [row["change"] for row in json.loads(output)["changes"]] == ["Loses"], output
+    assert versions() == before
