@@ -12,8 +12,8 @@ from harness.api import new_object
 TIME = "2026-01-01T00:00:00Z"
 
 
-def store(plane, objects):
-    """Writes objects to etcd. `objects` maps keys below /registry to objects."""
+def store(plane, objects, settles=True):
+    """Writes objects to etcd. `objects` maps keys below /registry to objects. `settles` waits for the API server's watch cache."""
     etcd, entries = http.client.HTTPConnection("127.0.0.1", plane.etcd_port), list(objects.items())
     encode = lambda text: base64.b64encode(text.encode()).decode()
     for start in range(0, len(entries), 100):
@@ -25,7 +25,8 @@ def store(plane, objects):
         response = etcd.getresponse()
         body = response.read()
         assert response.status == 200, body
-    time.sleep(5)  # The API server fills its watch cache.
+    if settles:
+        time.sleep(5)
 
 
 def clone(template, name):
