@@ -18,11 +18,6 @@ package struct GossipKey: Sendable, Equatable {
     let padding = SHA256Digest(of: []).bytes
     bytes = Array((secret + padding).prefix(32))
   }
-
-  /// Creates a key from the SHA-256 digest of a secret. Later versions of MetalLB may derive their key this way.
-  package init(digestOf secret: [UInt8]) {
-    bytes = SHA256Digest(of: secret).bytes
-  }
 }
 
 extension GossipKey: CustomStringConvertible, CustomReflectable {

@@ -6,9 +6,6 @@ import Membership
 /// A key directory contains `secretkey`, which this node uses for encryption, and optionally `secretkey.1` and so on,
 /// which are used only for decryption. To rotate a key without interruption, add the new key as `secretkey.1`, swap the
 /// two, and then remove the old key.
-///
-/// The SHA-256 digest of each secret is also accepted for decryption, because later versions of MetalLB may encrypt
-/// with it.
 enum GossipKeys {
   enum Source: Sendable, Hashable {
     case unencrypted
@@ -33,7 +30,7 @@ enum GossipKeys {
   static func read(_ source: Source) -> [GossipKey]? {
     switch source {
     case .unencrypted: return []
-    case .secret(let secret): return deriveKeys(from: [secret])
+    case .secret(let secret): return [GossipKey(secret: secret)]
     case .directory(let path):
       let directory = URL(filePath: path)
       guard let first = readSecret(in: directory, named: fileName) else { return nil }
@@ -44,12 +41,8 @@ enum GossipKeys {
         else { return nil }
         return (number, secret)
       }
-      return deriveKeys(from: [first] + others.sorted { $0.0 < $1.0 }.map(\.1))
+      return ([first] + others.sorted { $0.0 < $1.0 }.map(\.1)).map(GossipKey.init(secret:))
     }
-  }
-
-  private static func deriveKeys(from secrets: [[UInt8]]) -> [GossipKey] {
-    secrets.map { GossipKey(secret: $0) } + secrets.map { GossipKey(digestOf: $0) }
   }
 
   /// Returns the raw contents of a secret file, or nil if the file is missing or empty.

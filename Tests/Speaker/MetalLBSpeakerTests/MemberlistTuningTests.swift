@@ -126,9 +126,7 @@ struct GossipKeysTests {
     var options = GossipOptions(bindAddress: try #require(IPAddress("10.0.0.1")))
     options.secret = "abc"
     #expect(
-      GossipKeys.read(.init(options)) == [
-        GossipKey(secret: Array("abc".utf8)), GossipKey(digestOf: Array("abc".utf8)),
-      ])
+      GossipKeys.read(.init(options)) == [GossipKey(secret: Array("abc".utf8))])
     options.secretDirectory = "/somewhere"
     #expect(GossipKeys.Source(options) == .directory("/somewhere"))
   }
@@ -153,7 +151,7 @@ struct GossipKeysTests {
     let secrets = ["zero\n", "one", "two", "ten"].map { Array($0.utf8) }
     #expect(
       GossipKeys.read(source)
-        == secrets.map { GossipKey(secret: $0) } + secrets.map { GossipKey(digestOf: $0) })
+        == secrets.map { GossipKey(secret: $0) })
     try write("secretkey", "")
     #expect(GossipKeys.read(source) == nil)
   }
