@@ -21,6 +21,8 @@ extension ConfigMap {
     }
     let keys = [
       "address-pools", "addresses:", "peer-address", "peers:", "bgp-communities", "bfd-profiles",
+      // The same keys in JSON.
+      "\"addresses\":", "\"peers\":",
     ]
     return !(data ?? [:]).values.contains { text in keys.contains { text.contains($0) } }
   }

@@ -1,11 +1,11 @@
 """A speaker is not in the path of the packets, so its restart must cost no traffic."""
 
-import json
 import pathlib
 import signal
 import time
 
 import pytest
+import yaml
 
 from harness import NAMESPACE, faults
 from harness.api import new_object
@@ -32,7 +32,7 @@ def test_a_rollout_and_a_crash_of_each_speaker_lose_nothing(lab, installation, s
 def test_a_rollout_with_a_typo_in_the_configmap_pauses_and_silences_no_address(lab, installation):
     def configuration(key):
         pool = {"name": "legacy", "protocol": "layer2", "addresses": [lab.ranges[4]]}
-        return new_object("v1", "ConfigMap", "config", NAMESPACE, data={"config": json.dumps({key: [pool]})})
+        return new_object("v1", "ConfigMap", "config", NAMESPACE, data={"config": yaml.safe_dump({key: [pool]})})
 
     def owners():
         return [lab.responders(address) for address in addresses]

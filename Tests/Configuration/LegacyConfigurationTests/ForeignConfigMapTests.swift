@@ -9,6 +9,7 @@ import Testing
       // Mistakes in MetalLB's own document must be reported.
       (["config": "address-pools: [{"], true), (["config.yaml": "address-pools: []"], true),
       (["config": "adress-pools: [{addresses: [192.0.2.0/24]}]"], true),
+      (["config": #"{"adress-pools": [{"addresses": ["192.0.2.0/24"]}]}"#], true),
       (["config": "listen: 8080"], false), (["nginx.conf": "events {}"], false), ([:], false),
     ] as [([String: String], Bool)])
   func `The ConfigMap config is read unless it belongs to another application`(
