@@ -8,15 +8,26 @@ metadata:
     pod-security.kubernetes.io/audit: privileged
     pod-security.kubernetes.io/enforce: privileged
     pod-security.kubernetes.io/warn: privileged
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: addresspools.metallb.io
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: metallb.io
   names:
-    categories: [metallb-config]
+    categories:
+    - metallb-config
     kind: AddressPool
     listKind: AddressPoolList
     plural: addresspools
@@ -67,11 +78,9 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
-          them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use
-          IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
-        required: [spec]
+        description: AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
+        required:
+        - spec
         properties:
           apiVersion:
             type: string
@@ -84,25 +93,24 @@ spec:
           spec:
             type: object
             description: Addresses of the pool and how they are announced.
-            required: [protocol, addresses]
+            required:
+            - protocol
+            - addresses
             properties:
               protocol:
                 type: string
-                description: >-
-                  Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".
-                enum: [layer2, bgp]
+                description: 'Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".'
+                enum:
+                - layer2
+                - bgp
               addresses:
                 type: array
-                description: >-
-                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
-                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
+                description: IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
-                description: >-
-                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
-                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
+                description: Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
               extensions:
                 type: object
@@ -111,11 +119,7 @@ spec:
                 properties:
                   replaces:
                     type: array
-                    description: >-
-                      Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split,
-                      merge or rename pools without changing the address of a Service. This pool may overlap the named
-                      pools, and gets the shared addresses. Services that request a named pool keep their addresses in
-                      this pool.
+                    description: Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split, merge or rename pools without changing the address of a Service. This pool may overlap the named pools, and gets the shared addresses. Services that request a named pool keep their addresses in this pool.
                     maxItems: 64
                     x-kubernetes-list-type: set
                     items:
@@ -124,42 +128,30 @@ spec:
                       maxLength: 253
               bgpAdvertisements:
                 type: array
-                description: >-
-                  BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for
-                  each assigned address. If omitted, each address is advertised as a host route without communities.
+                description: BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for each assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
                     aggregationLength:
                       type: integer
-                      description: >-
-                        Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one
-                        route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting
-                        prefix must not be larger than the pool's CIDR block.
+                      description: Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       minimum: 1
                       default: 32
                     aggregationLengthV6:
                       type: integer
-                      description: >-
-                        Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one
-                        route per address. The resulting prefix must not be larger than the pool's CIDR block.
+                      description: Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route per address. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       default: 128
                     localPref:
                       type: integer
-                      description: >-
-                        BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies
-                        to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting
-                        the field.
+                      description: BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
                       format: int64
                       minimum: 0
                       maximum: 4294967295
                     communities:
                       type: array
-                      description: >-
-                        Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535
-                        separated by a colon, such as 64512:7.
+                      description: Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535 separated by a colon, such as 64512:7.
                       items:
                         type: string
           status:
@@ -171,9 +163,7 @@ spec:
                 type: integer
                 format: int64
                 default: -1
-                description: >-
-                  The metadata.generation that the conditions describe, or -1 if the operator has not processed the
-                  resource yet.
+                description: The metadata.generation that the conditions describe, or -1 if the operator has not processed the resource yet.
               conflictsWith:
                 type: array
                 description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
@@ -182,15 +172,18 @@ spec:
                   type: string
               conditions:
                 type: array
-                description: >-
-                  Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
-                  explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -199,14 +192,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -226,17 +219,19 @@ spec:
               extensions:
                 type: object
                 description: Number of assigned and available addresses, as reported by the controller.
-                required: [assignedIPv4, assignedIPv6, availableIPv4, availableIPv6]
+                required:
+                - assignedIPv4
+                - assignedIPv6
+                - availableIPv4
+                - availableIPv6
                 properties:
                   assignedIPv4:
                     type: integer
-                    description: >-
-                      Number of IPv4 addresses that are assigned to Services. A shared address counts once.
+                    description: Number of IPv4 addresses that are assigned to Services. A shared address counts once.
                     format: int64
                   assignedIPv6:
                     type: integer
-                    description: >-
-                      Number of IPv6 addresses that are assigned to Services. A shared address counts once.
+                    description: Number of IPv6 addresses that are assigned to Services. A shared address counts once.
                     format: int64
                   availableIPv4:
                     type: integer
@@ -244,9 +239,7 @@ spec:
                     format: int64
                   availableIPv6:
                     type: integer
-                    description: >-
-                      Number of IPv6 addresses that are not assigned. For very large pools, the value is capped at the
-                      largest signed 64-bit integer.
+                    description: Number of IPv6 addresses that are not assigned. For very large pools, the value is capped at the largest signed 64-bit integer.
                     format: int64
   - name: v1alpha1
     served: true
@@ -292,11 +285,9 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
-          them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use
-          IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
-        required: [spec]
+        description: AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
+        required:
+        - spec
         properties:
           apiVersion:
             type: string
@@ -309,28 +300,27 @@ spec:
           spec:
             type: object
             description: Addresses of the pool and how they are announced.
-            required: [protocol, addresses]
+            required:
+            - protocol
+            - addresses
             properties:
               name:
                 type: string
                 description: Ignored. The name of the pool is metadata.name.
               protocol:
                 type: string
-                description: >-
-                  Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".
-                enum: [layer2, bgp]
+                description: 'Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".'
+                enum:
+                - layer2
+                - bgp
               addresses:
                 type: array
-                description: >-
-                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
-                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
+                description: IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
-                description: >-
-                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
-                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
+                description: Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
               extensions:
                 type: object
@@ -339,11 +329,7 @@ spec:
                 properties:
                   replaces:
                     type: array
-                    description: >-
-                      Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split,
-                      merge or rename pools without changing the address of a Service. This pool may overlap the named
-                      pools, and gets the shared addresses. Services that request a named pool keep their addresses in
-                      this pool.
+                    description: Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split, merge or rename pools without changing the address of a Service. This pool may overlap the named pools, and gets the shared addresses. Services that request a named pool keep their addresses in this pool.
                     maxItems: 64
                     x-kubernetes-list-type: set
                     items:
@@ -352,42 +338,30 @@ spec:
                       maxLength: 253
               bgpAdvertisements:
                 type: array
-                description: >-
-                  BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for
-                  each assigned address. If omitted, each address is advertised as a host route without communities.
+                description: BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for each assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
                     aggregationLength:
                       type: integer
-                      description: >-
-                        Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one
-                        route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting
-                        prefix must not be larger than the pool's CIDR block.
+                      description: Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       minimum: 1
                       default: 32
                     aggregationLengthV6:
                       type: integer
-                      description: >-
-                        Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one
-                        route per address. The resulting prefix must not be larger than the pool's CIDR block.
+                      description: Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route per address. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       default: 128
                     localPref:
                       type: integer
-                      description: >-
-                        BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies
-                        to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting
-                        the field.
+                      description: BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
                       format: int64
                       minimum: 0
                       maximum: 4294967295
                     communities:
                       type: array
-                      description: >-
-                        Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535
-                        separated by a colon, such as 64512:7.
+                      description: Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535 separated by a colon, such as 64512:7.
                       items:
                         type: string
           status:
@@ -399,9 +373,7 @@ spec:
                 type: integer
                 format: int64
                 default: -1
-                description: >-
-                  The metadata.generation that the conditions describe, or -1 if the operator has not processed the
-                  resource yet.
+                description: The metadata.generation that the conditions describe, or -1 if the operator has not processed the resource yet.
               conflictsWith:
                 type: array
                 description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
@@ -410,15 +382,18 @@ spec:
                   type: string
               conditions:
                 type: array
-                description: >-
-                  Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
-                  explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -427,14 +402,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -454,17 +429,19 @@ spec:
               extensions:
                 type: object
                 description: Number of assigned and available addresses, as reported by the controller.
-                required: [assignedIPv4, assignedIPv6, availableIPv4, availableIPv6]
+                required:
+                - assignedIPv4
+                - assignedIPv6
+                - availableIPv4
+                - availableIPv6
                 properties:
                   assignedIPv4:
                     type: integer
-                    description: >-
-                      Number of IPv4 addresses that are assigned to Services. A shared address counts once.
+                    description: Number of IPv4 addresses that are assigned to Services. A shared address counts once.
                     format: int64
                   assignedIPv6:
                     type: integer
-                    description: >-
-                      Number of IPv6 addresses that are assigned to Services. A shared address counts once.
+                    description: Number of IPv6 addresses that are assigned to Services. A shared address counts once.
                     format: int64
                   availableIPv4:
                     type: integer
@@ -472,19 +449,23 @@ spec:
                     format: int64
                   availableIPv6:
                     type: integer
-                    description: >-
-                      Number of IPv6 addresses that are not assigned. For very large pools, the value is capped at the
-                      largest signed 64-bit integer.
+                    description: Number of IPv6 addresses that are not assigned. For very large pools, the value is capped at the largest signed 64-bit integer.
                     format: int64
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: bfdprofiles.metallb.io
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: metallb.io
   names:
-    categories: [metallb-config]
+    categories:
+    - metallb-config
     kind: BFDProfile
     listKind: BFDProfileList
     plural: bfdprofiles
@@ -525,10 +506,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          BFDProfile defines the timers and options for Bidirectional Forwarding Detection (BFD, RFC 5880), which
-          detects a failed BGP peer much faster than the BGP hold timer. To use a profile, set spec.bfdProfile of a
-          BGPPeer to its name.
+        description: BFDProfile defines the timers and options for Bidirectional Forwarding Detection (BFD, RFC 5880), which detects a failed BGP peer much faster than the BGP hold timer. To use a profile, set spec.bfdProfile of a BGPPeer to its name.
         properties:
           apiVersion:
             type: string
@@ -545,59 +523,44 @@ spec:
             properties:
               receiveInterval:
                 type: integer
-                description: >-
-                  Minimum interval at which the node can receive BFD control packets, in milliseconds, from 10 to 60000.
-                  Defaults to 300.
+                description: Minimum interval at which the node can receive BFD control packets, in milliseconds, from 10 to 60000. Defaults to 300.
                 format: int32
                 minimum: 10
                 maximum: 60000
               transmitInterval:
                 type: integer
-                description: >-
-                  Minimum interval at which the node sends BFD control packets, in milliseconds, from 10 to 60000.
-                  Defaults to 300.
+                description: Minimum interval at which the node sends BFD control packets, in milliseconds, from 10 to 60000. Defaults to 300.
                 format: int32
                 minimum: 10
                 maximum: 60000
               detectMultiplier:
                 type: integer
-                description: >-
-                  Number of consecutive missed control packets, from 2 to 255, after which the peer declares the session
-                  down. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit
-                  interval.
+                description: Number of consecutive missed control packets, from 2 to 255, after which the peer declares the session down. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit interval.
                 format: int32
                 minimum: 2
                 maximum: 255
               echoInterval:
                 type: integer
-                description: >-
-                  Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. The node
-                  sends echo packets only if echoMode is true, but the interval always applies to the peer's echo
-                  packets.
+                description: Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. The node sends echo packets only if echoMode is true, but the interval always applies to the peer's echo packets.
                 format: int32
                 minimum: 10
                 maximum: 60000
               echoMode:
                 type: boolean
-                description: >-
-                  Whether the node sends BFD echo packets, which the peer loops back. Echo mode is not available on
-                  multihop sessions, and the FRR backends support it for IPv4 only. Defaults to false.
+                description: Whether the node sends BFD echo packets, which the peer loops back. Echo mode is not available on multihop sessions, and the FRR backends support it for IPv4 only. Defaults to false.
               passiveMode:
                 type: boolean
-                description: >-
-                  Whether the node waits for the peer to send the first BFD control packet. At least one side of a
-                  session must be active. Defaults to false.
+                description: Whether the node waits for the peer to send the first BFD control packet. At least one side of a session must be active. Defaults to false.
               minimumTtl:
                 type: integer
-                description: >-
-                  Lowest TTL that is accepted in incoming BFD control packets, from 1 to 254. Applies to multihop
-                  sessions only. If omitted, the native backend accepts any TTL, and FRR requires 254.
+                description: Lowest TTL that is accepted in incoming BFD control packets, from 1 to 254. Applies to multihop sessions only. If omitted, the native backend accepts any TTL, and FRR requires 254.
                 format: int32
                 minimum: 1
                 maximum: 254
           status:
             type: object
-            default: {observedGeneration: -1}
+            default:
+              observedGeneration: -1
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
@@ -612,15 +575,18 @@ spec:
                   type: string
               conditions:
                 type: array
-                description: >-
-                  Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
-                  explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
+                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -629,14 +595,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -658,10 +624,16 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: bgpadvertisements.metallb.io
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: metallb.io
   names:
-    categories: [metallb-config]
+    categories:
+    - metallb-config
     kind: BGPAdvertisement
     listKind: BGPAdvertisementList
     plural: bgpadvertisements
@@ -703,9 +675,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          BGPAdvertisement advertises the assigned addresses of IPAddressPools to BGP peers and sets the attributes of
-          the routes.
+        description: BGPAdvertisement advertises the assigned addresses of IPAddressPools to BGP peers and sets the attributes of the routes.
         properties:
           apiVersion:
             type: string
@@ -717,78 +687,55 @@ spec:
             type: object
           spec:
             type: object
-            description: >-
-              Which addresses are advertised, from which nodes, to which peers, and with which attributes. An empty spec
-              advertises all pools from all nodes to all peers.
+            description: Which addresses are advertised, from which nodes, to which peers, and with which attributes. An empty spec advertises all pools from all nodes to all peers.
             default: {}
             x-kubernetes-validations:
-            - rule: >-
-                !has(self.serviceSelectors) || size(self.serviceSelectors) == 0 ||
-                ((!has(self.aggregationLength) || self.aggregationLength == 32) &&
-                (!has(self.aggregationLengthV6) || self.aggregationLengthV6 == 128))
+            - rule: '!has(self.serviceSelectors) || size(self.serviceSelectors) == 0 || ((!has(self.aggregationLength) || self.aggregationLength == 32) && (!has(self.aggregationLengthV6) || self.aggregationLengthV6 == 128))'
               message: serviceSelectors and aggregationLength are mutually exclusive
             properties:
               aggregationLength:
                 type: integer
-                description: >-
-                  Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route
-                  per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must
-                  not be larger than the pool's CIDR block.
+                description: Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must not be larger than the pool's CIDR block.
                 format: int32
                 minimum: 1
                 default: 32
               aggregationLengthV6:
                 type: integer
-                description: >-
-                  Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route
-                  per address. The resulting prefix must not be larger than the pool's CIDR block.
+                description: Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route per address. The resulting prefix must not be larger than the pool's CIDR block.
                 format: int32
                 default: 128
               localPref:
                 type: integer
-                description: >-
-                  BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to
-                  iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
+                description: BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
               asPathPrepend:
                 type: integer
-                description: >-
-                  Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter
-                  paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s
-                  backends. A value of 0 is the same as omitting the field.
+                description: Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s backends. A value of 0 is the same as omitting the field.
                 format: int32
                 minimum: 0
                 maximum: 10
               communities:
                 type: array
-                description: >-
-                  BGP communities to attach to the routes. Each entry is a standard community, such as 64512:7, a large
-                  community, such as large:64512:1:2, or a name that is defined in a Community resource.
+                description: BGP communities to attach to the routes. Each entry is a standard community, such as 64512:7, a large community, such as large:64512:1:2, or a name that is defined in a Community resource.
                 items:
                   type: string
               ipAddressPools:
                 type: array
-                description: >-
-                  Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all
-                  pools are advertised.
+                description: Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all pools are advertised.
                 items:
                   type: string
               ipAddressPoolSelectors:
                 type: array
-                description: >-
-                  Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A
-                  pool must match at least one selector. If both fields are empty, all pools are advertised.
+                description: Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A pool must match at least one selector. If both fields are empty, all pools are advertised.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -797,37 +744,32 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               nodeSelectors:
                 type: array
-                description: >-
-                  Label selectors for the nodes that advertise the routes. A node must match at least one selector. If
-                  empty, all nodes that run a speaker are eligible.
+                description: Label selectors for the nodes that advertise the routes. A node must match at least one selector. If empty, all nodes that run a speaker are eligible.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -836,20 +778,19 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
@@ -860,19 +801,14 @@ spec:
                   type: string
               serviceSelectors:
                 type: array
-                description: >-
-                  Label selectors for the Services to advertise. A Service must match at least one selector. If empty,
-                  all Services with an address from the selected pools are advertised. Cannot be combined with route
-                  aggregation (aggregationLength or aggregationLengthV6).
+                description: Label selectors for the Services to advertise. A Service must match at least one selector. If empty, all Services with an address from the selected pools are advertised. Cannot be combined with route aggregation (aggregationLength or aggregationLengthV6).
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -881,20 +817,19 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
@@ -905,40 +840,31 @@ spec:
                 properties:
                   med:
                     type: integer
-                    description: >-
-                      BGP MULTI_EXIT_DISC (MED) attribute of the routes. Among routes from the same AS, routers prefer
-                      the lowest value. If omitted, MetalLB does not set a MED. Not supported by the frr-k8s backends.
+                    description: BGP MULTI_EXIT_DISC (MED) attribute of the routes. Among routes from the same AS, routers prefer the lowest value. If omitted, MetalLB does not set a MED. Not supported by the frr-k8s backends.
                     format: int64
                     minimum: 0
                     maximum: 4294967295
                   linkBandwidth:
                     type: string
-                    description: >-
-                      Source of the link bandwidth extended community, which routers use for weighted ECMP. With "None"
-                      (the default), routes do not carry the community. With "Endpoints", the bandwidth is proportional
-                      to the number of ready endpoints on the node. "Endpoints" applies only to Services with the Local
-                      external traffic policy, cannot be combined with route aggregation, and is not supported by the
-                      frr-k8s backends.
-                    enum: [None, Endpoints]
+                    description: Source of the link bandwidth extended community, which routers use for weighted ECMP. With "None" (the default), routes do not carry the community. With "Endpoints", the bandwidth is proportional to the number of ready endpoints on the node. "Endpoints" applies only to Services with the Local external traffic policy, cannot be combined with route aggregation, and is not supported by the frr-k8s backends.
+                    enum:
+                    - None
+                    - Endpoints
                   maxNextHops:
                     type: integer
-                    description: >-
-                      Maximum number of nodes that advertise each Service. Use this if the router limits the number of
-                      ECMP paths. If omitted, all eligible nodes advertise the Service. Cannot be combined with route
-                      aggregation.
+                    description: Maximum number of nodes that advertise each Service. Use this if the router limits the number of ECMP paths. If omitted, all eligible nodes advertise the Service. Cannot be combined with route aggregation.
                     format: int32
                     minimum: 1
                     maximum: 2147483647
                   extendedCommunities:
                     type: array
-                    description: >-
-                      BGP extended communities to attach to the routes. Each entry is a route target, such as
-                      rt:64512:7, or a site of origin, such as soo:192.0.2.1:7. Not supported by the frr-k8s backends.
+                    description: BGP extended communities to attach to the routes. Each entry is a route target, such as rt:64512:7, or a site of origin, such as soo:192.0.2.1:7. Not supported by the frr-k8s backends.
                     items:
                       type: string
           status:
             type: object
-            default: {observedGeneration: -1}
+            default:
+              observedGeneration: -1
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
@@ -953,15 +879,18 @@ spec:
                   type: string
               conditions:
                 type: array
-                description: >-
-                  Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
-                  explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
+                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -970,14 +899,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -999,10 +928,16 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: bgppeers.metallb.io
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: metallb.io
   names:
-    categories: [metallb-config]
+    categories:
+    - metallb-config
     kind: BGPPeer
     listKind: BGPPeerList
     plural: bgppeers
@@ -1011,7 +946,9 @@ spec:
   conversion:
     strategy: Webhook
     webhook:
-      conversionReviewVersions: [v1, v1beta1]
+      conversionReviewVersions:
+      - v1
+      - v1beta1
       clientConfig:
         service:
           name: metallb-webhook-service
@@ -1055,9 +992,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own
-          session. A BGPAdvertisement determines which routes the router receives.
+        description: BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own session. A BGPAdvertisement determines which routes the router receives.
         properties:
           apiVersion:
             type: string
@@ -1070,60 +1005,45 @@ spec:
           spec:
             type: object
             description: Address of the router and settings of the BGP sessions.
-            required: [myASN]
+            required:
+            - myASN
             x-kubernetes-validations:
-            - rule: >-
-                !has(self.extensions) || !has(self.extensions.gracefulRestartTime) ||
-                !has(self.enableGracefulRestart) || self.enableGracefulRestart
-              message: >-
-                extensions.gracefulRestartTime has no effect if enableGracefulRestart is false; remove it
+            - rule: '!has(self.extensions) || !has(self.extensions.gracefulRestartTime) || !has(self.enableGracefulRestart) || self.enableGracefulRestart'
+              message: extensions.gracefulRestartTime has no effect if enableGracefulRestart is false; remove it
             properties:
               myASN:
                 type: integer
-                description: >-
-                  Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router
-                  has the same ASN, and eBGP otherwise.
+                description: Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router has the same ASN, and eBGP otherwise.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
               peerASN:
                 type: integer
-                description: >-
-                  Autonomous system number (ASN) of the router, from 1 to 4294967295. Set either peerASN or dynamicASN.
+                description: Autonomous system number (ASN) of the router, from 1 to 4294967295. Set either peerASN or dynamicASN.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
               dynamicASN:
                 type: string
-                description: >-
-                  Accepts the ASN that the router sends instead of requiring a specific number. If set to "internal",
-                  the router must have the same ASN as the node. If set to "external", it must have a different ASN. Set
-                  either peerASN or dynamicASN.
-                enum: [internal, external]
+                description: Accepts the ASN that the router sends instead of requiring a specific number. If set to "internal", the router must have the same ASN as the node. If set to "external", it must have a different ASN. Set either peerASN or dynamicASN.
+                enum:
+                - internal
+                - external
               localASN:
                 type: integer
-                description: >-
-                  ASN to present to this router instead of myASN. Use this with the FRR backends, which allow only one
-                  myASN per node and VRF. The FRR backends support it for eBGP sessions only.
+                description: ASN to present to this router instead of myASN. Use this with the FRR backends, which allow only one myASN per node and VRF. The FRR backends support it for eBGP sessions only.
                 format: int64
                 minimum: 1
                 maximum: 4294967295
               peerAddress:
                 type: string
-                description: >-
-                  IPv4 or IPv6 address of the router. Host names are not supported. Set either "peerAddress" or
-                  "interface".
+                description: IPv4 or IPv6 address of the router. Host names are not supported. Set either "peerAddress" or "interface".
               interface:
                 type: string
-                description: >-
-                  Name of the node's network interface for an unnumbered BGP session, such as eth1. The speaker
-                  discovers the router's IPv6 link-local address on this interface. Set either "peerAddress" or
-                  "interface".
+                description: Name of the node's network interface for an unnumbered BGP session, such as eth1. The speaker discovers the router's IPv6 link-local address on this interface. Set either "peerAddress" or "interface".
               sourceAddress:
                 type: string
-                description: >-
-                  Local IP address to connect from. The address must exist on the node, so this field is usually
-                  combined with nodeSelectors. If omitted, the kernel selects the source address.
+                description: Local IP address to connect from. The address must exist on the node, so this field is usually combined with nodeSelectors. If omitted, the kernel selects the source address.
               peerPort:
                 type: integer
                 description: TCP port of the router, up to 16384. Defaults to 179.
@@ -1132,24 +1052,13 @@ spec:
                 default: 179
               holdTime:
                 type: string
-                description: >-
-                  BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the
-                  router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or
-                  0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are
-                  omitted, the native backend uses 90s, and the FRR backends use FRR's default.
+                description: BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or 0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
-                description: >-
-                  Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time. The native backend never uses an interval longer than that. A value of
-                  0s is the same as omitting the field.
+                description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that. A value of 0s is the same as omitting the field.
               connectTime:
                 type: string
-                description: >-
-                  Time to wait between connection attempts, as a duration in whole seconds from 1s to 65535s. If
-                  omitted, the native backend retries within 1 second, or within 5 seconds after a configuration error.
-                  The FRR backends use FRR's default, except that the frr backend retries an unnumbered peer every 5
-                  seconds.
+                description: Time to wait between connection attempts, as a duration in whole seconds from 1s to 65535s. If omitted, the native backend retries within 1 second, or within 5 seconds after a configuration error. The FRR backends use FRR's default, except that the frr backend retries an unnumbered peer every 5 seconds.
                 x-kubernetes-validations:
                 - rule: duration(self).getSeconds() >= 1 && duration(self).getSeconds() <= 65535
                   message: connectTime must be between 1s and 65535s
@@ -1157,24 +1066,17 @@ spec:
                   message: connectTime must be a whole number of seconds
               routerID:
                 type: string
-                description: >-
-                  BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's
-                  first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends,
-                  all peers of a node must use the same router ID.
+                description: BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends, all peers of a node must use the same router ID.
               nodeSelectors:
                 type: array
-                description: >-
-                  Label selectors for the nodes that connect to this router. A node must match at least one selector. If
-                  empty, all nodes that run a speaker connect.
+                description: Label selectors for the nodes that connect to this router. A node must match at least one selector. If empty, all nodes that run a speaker connect.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -1183,35 +1085,28 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               password:
                 type: string
-                description: >-
-                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow
-                  spaces. Anyone who can read
-                  this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
+                description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow spaces. Anyone who can read this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
               passwordSecret:
                 type: object
-                description: >-
-                  Secret whose "password" key contains the password for TCP MD5 authentication. The Secret must have the
-                  type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with the "password"
-                  field.
+                description: Secret whose "password" key contains the password for TCP MD5 authentication. The Secret must have the type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with the "password" field.
                 nullable: true
                 x-kubernetes-map-type: atomic
                 properties:
@@ -1223,38 +1118,26 @@ spec:
                     description: Ignored. MetalLB always reads the Secret from its own namespace.
               bfdProfile:
                 type: string
-                description: >-
-                  Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If
-                  omitted, the session does not use BFD.
+                description: Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If omitted, the session does not use BFD.
               enableGracefulRestart:
                 type: boolean
-                description: >-
-                  Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its
-                  speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The
-                  restart time is extensions.gracefulRestartTime. The value cannot be changed after it is set.
+                description: Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The restart time is extensions.gracefulRestartTime. The value cannot be changed after it is set.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: enableGracefulRestart cannot be changed after it is set; delete and re-create the BGPPeer
               ebgpMultiHop:
                 type: boolean
-                description: >-
-                  Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a
-                  multihop session. Not allowed if peerASN equals myASN. Defaults to false.
+                description: Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a multihop session. Not allowed if peerASN equals myASN. Defaults to false.
               vrf:
                 type: string
-                description: >-
-                  Name of the node's Linux VRF device in which the session is established. If omitted, the session uses
-                  the default VRF.
+                description: Name of the node's Linux VRF device in which the session is established. If omitted, the session uses the default VRF.
               disableMP:
                 type: boolean
-                description: >-
-                  Deprecated and ignored. Use dualStackAddressFamily to select the address families of a session.
+                description: Deprecated and ignored. Use dualStackAddressFamily to select the address families of a session.
                 default: false
               dualStackAddressFamily:
                 type: boolean
-                description: >-
-                  Whether to advertise both IPv4 and IPv6 routes over the session. Defaults to false, which advertises
-                  only routes of the same address family as peerAddress. Unnumbered sessions always carry both families.
+                description: Whether to advertise both IPv4 and IPv6 routes over the session. Defaults to false, which advertises only routes of the same address family as peerAddress. Unnumbered sessions always carry both families.
                 default: false
               extensions:
                 type: object
@@ -1263,47 +1146,33 @@ spec:
                 properties:
                   ttlSecurityHops:
                     type: integer
-                    description: >-
-                      Enables TTL security (GTSM, RFC 5082) and sets the maximum number of hops to the router, from 1 to
-                      254. Packets from farther away are dropped. The router must also have TTL security enabled. Must
-                      be at least 2 if ebgpMultiHop is true. Not supported by the frr-k8s backends.
+                    description: Enables TTL security (GTSM, RFC 5082) and sets the maximum number of hops to the router, from 1 to 254. Packets from farther away are dropped. The router must also have TTL security enabled. Must be at least 2 if ebgpMultiHop is true. Not supported by the frr-k8s backends.
                     format: int32
                     minimum: 1
                     maximum: 254
                   gracefulRestartTime:
                     type: string
-                    description: >-
-                      How long the router keeps a node's routes while its speaker restarts, as a duration in whole
-                      seconds from 1s to 4095s. Defaults to 15s. The frr backend uses the longest time of all peers in a
-                      VRF. The frr-k8s backends ignore this field.
+                    description: How long the router keeps a node's routes while its speaker restarts, as a duration in whole seconds from 1s to 4095s. Defaults to 120s if enableGracefulRestart is true, and to 15s if that field is omitted. The frr backend uses the longest time of all peers in a VRF. The frr-k8s backends ignore this field.
                     maxLength: 32
                     x-kubernetes-validations:
-                    - rule: >-
-                        duration(self) >= duration('1s') && duration(self) <= duration('4095s') &&
-                        duration(self).getMilliseconds() % 1000 == 0
-                      message: >-
-                        gracefulRestartTime must be a whole number of seconds from 1s to 4095s
+                    - rule: duration(self) >= duration('1s') && duration(self) <= duration('4095s') && duration(self).getMilliseconds() % 1000 == 0
+                      message: gracefulRestartTime must be a whole number of seconds from 1s to 4095s
                   connectionMode:
                     type: string
-                    description: >-
-                      Which side can initiate the TCP connection. With "Active" (the default), only the speakers do.
-                      With "ActiveAndPassive", the speakers also accept connections from the router. A speaker listens
-                      on TCP port 179 only while at least one of its BGPPeers uses "ActiveAndPassive", which requires
-                      the native backend.
-                    enum: [Active, ActiveAndPassive]
+                    description: Which side can initiate the TCP connection. With "Active" (the default), only the speakers do. With "ActiveAndPassive", the speakers also accept connections from the router. A speaker listens on TCP port 179 only while at least one of its BGPPeers uses "ActiveAndPassive", which requires the native backend.
+                    enum:
+                    - Active
+                    - ActiveAndPassive
                   returnPath:
                     type: string
-                    description: >-
-                      Experimental. Path of the replies to requests that arrive from this router. With "DefaultRoute"
-                      (the default), replies follow the routing table of the node. With "Peer", replies from the pools
-                      that are advertised to the router are sent back through the router. The peerAddress must then be
-                      in a subnet of the node, and interface, vrf, ebgpMultiHop and dualStackAddressFamily must not be
-                      set. "Peer" takes effect only if spec.extensions.returnPaths.mode is Enabled in the MetalLB
-                      resource.
-                    enum: [DefaultRoute, Peer]
+                    description: Experimental. Path of the replies to requests that arrive from this router. With "DefaultRoute" (the default), replies follow the routing table of the node. With "Peer", replies from the pools that are advertised to the router are sent back through the router. The peerAddress must then be in a subnet of the node, and interface, vrf, ebgpMultiHop and dualStackAddressFamily must not be set. "Peer" takes effect only if spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
+                    enum:
+                    - DefaultRoute
+                    - Peer
           status:
             type: object
-            default: {observedGeneration: -1}
+            default:
+              observedGeneration: -1
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
@@ -1318,17 +1187,18 @@ spec:
                   type: string
               conditions:
                 type: array
-                description: >-
-                  Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
-                  explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
-                  If the speakers report their sessions, SessionsEstablished is True while all are established, and its
-                  message is the count, such as 2/3.
+                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions. If the speakers report their sessions, SessionsEstablished is True while all are established, and its message is the count, such as 2/3.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -1337,14 +1207,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -1400,9 +1270,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own
-          session. A BGPAdvertisement determines which routes the router receives.
+        description: BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own session. A BGPAdvertisement determines which routes the router receives.
         properties:
           apiVersion:
             type: string
@@ -1415,13 +1283,14 @@ spec:
           spec:
             type: object
             description: Address of the router and settings of the BGP sessions.
-            required: [myASN, peerASN, peerAddress]
+            required:
+            - myASN
+            - peerASN
+            - peerAddress
             properties:
               myASN:
                 type: integer
-                description: >-
-                  Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router
-                  has the same ASN, and eBGP otherwise.
+                description: Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router has the same ASN, and eBGP otherwise.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
@@ -1436,9 +1305,7 @@ spec:
                 description: IPv4 or IPv6 address of the router. Host names are not supported.
               sourceAddress:
                 type: string
-                description: >-
-                  Local IP address to connect from. The address must exist on the node, so this field is usually
-                  combined with nodeSelectors. If omitted, the kernel selects the source address.
+                description: Local IP address to connect from. The address must exist on the node, so this field is usually combined with nodeSelectors. If omitted, the kernel selects the source address.
               peerPort:
                 type: integer
                 description: TCP port of the router, up to 16384. Defaults to 179.
@@ -1446,36 +1313,22 @@ spec:
                 maximum: 16384
               holdTime:
                 type: string
-                description: >-
-                  BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the
-                  router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or
-                  0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are
-                  omitted, the native backend uses 90s, and the FRR backends use FRR's default.
+                description: BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or 0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
-                description: >-
-                  Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time. The native backend never uses an interval longer than that. A value of
-                  0s is the same as omitting the field.
+                description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that. A value of 0s is the same as omitting the field.
               routerID:
                 type: string
-                description: >-
-                  BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's
-                  first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends,
-                  all peers of a node must use the same router ID.
+                description: BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends, all peers of a node must use the same router ID.
               nodeSelectors:
                 type: array
-                description: >-
-                  Label selectors for the nodes that connect to this router. A node must match at least one selector. If
-                  empty, all nodes that run a speaker connect.
+                description: Label selectors for the nodes that connect to this router. A node must match at least one selector. If empty, all nodes that run a speaker connect.
                 items:
                   type: object
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -1483,42 +1336,36 @@ spec:
                       description: Requirements on the labels of an object. All requirements must be met.
                       items:
                         type: object
-                        required: [key, operator, values]
+                        required:
+                        - key
+                        - operator
+                        - values
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. This API version requires at least one value, but ignores
-                              the values for Exists and DoesNotExist.
+                            description: Label values to compare with. This API version requires at least one value, but ignores the values for Exists and DoesNotExist.
                             minItems: 1
                             items:
                               type: string
               password:
                 type: string
-                description: >-
-                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow
-                  spaces. To keep the password in
-                  a Secret, use passwordSecret in v1beta2.
+                description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow spaces. To keep the password in a Secret, use passwordSecret in v1beta2.
               bfdProfile:
                 type: string
-                description: >-
-                  Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If
-                  omitted, the session does not use BFD.
+                description: Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If omitted, the session does not use BFD.
               ebgpMultiHop:
                 type: boolean
-                description: >-
-                  Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a
-                  multihop session. Not allowed if peerASN equals myASN. Defaults to false.
+                description: Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a multihop session. Not allowed if peerASN equals myASN. Defaults to false.
           status:
             type: object
-            default: {observedGeneration: -1}
+            default:
+              observedGeneration: -1
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
@@ -1533,17 +1380,18 @@ spec:
                   type: string
               conditions:
                 type: array
-                description: >-
-                  Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
-                  explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
-                  If the speakers report their sessions, SessionsEstablished is True while all are established, and its
-                  message is the count, such as 2/3.
+                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions. If the speakers report their sessions, SessionsEstablished is True while all are established, and its message is the count, such as 2/3.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -1552,14 +1400,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -1581,10 +1429,16 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: communities.metallb.io
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: metallb.io
   names:
-    categories: [metallb-config]
+    categories:
+    - metallb-config
     kind: Community
     listKind: CommunityList
     plural: communities
@@ -1616,8 +1470,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          Community defines names for BGP community values. A BGPAdvertisement can use these names in spec.communities.
+        description: Community defines names for BGP community values. A BGPAdvertisement can use these names in spec.communities.
         properties:
           apiVersion:
             type: string
@@ -1640,16 +1493,14 @@ spec:
                   properties:
                     name:
                       type: string
-                      description: >-
-                        Name to use in a BGPAdvertisement, such as "no-advertise". Must be unique across all Community
-                        resources.
+                      description: Name to use in a BGPAdvertisement, such as "no-advertise". Must be unique across all Community resources.
                     value:
                       type: string
-                      description: >-
-                        A standard community, such as 65535:65282, or a large community, such as large:64512:1:2.
+                      description: A standard community, such as 65535:65282, or a large community, such as large:64512:1:2.
           status:
             type: object
-            default: {observedGeneration: -1}
+            default:
+              observedGeneration: -1
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
@@ -1664,15 +1515,18 @@ spec:
                   type: string
               conditions:
                 type: array
-                description: >-
-                  Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
-                  explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
+                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -1681,14 +1535,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -1710,6 +1564,11 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: configurationstates.metallb.io
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: metallb.io
   names:
@@ -1737,9 +1596,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          ConfigurationState reports whether the controller or a speaker considers the configuration valid. There is one
-          ConfigurationState for the controller and one for each speaker. Do not edit this resource.
+        description: ConfigurationState reports whether the controller or a speaker considers the configuration valid. There is one ConfigurationState for the controller and one for each speaker. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -1755,23 +1612,23 @@ spec:
             properties:
               result:
                 type: string
-                description: >-
-                  Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected
-                  at least one resource that affects it, or "Unknown" if it has not validated the configuration yet. The
-                  rest of the configuration stays in effect when a resource is rejected.
-                enum: [Valid, Invalid, Unknown]
+                description: 'Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected at least one resource that affects it, or "Unknown" if it has not validated the configuration yet. The rest of the configuration stays in effect when a resource is rejected.'
+                enum:
+                - Valid
+                - Invalid
+                - Unknown
               errorSummary:
                 type: string
                 description: Configuration errors, one per line. Omitted if the configuration is valid.
               problems:
                 type: array
-                description: >-
-                  Errors and warnings of the conditions in machine-readable form, errors first. Lists up to 32 for each
-                  reason and 128 in total. Upstream MetalLB does not report this field.
+                description: Errors and warnings of the conditions in machine-readable form, errors first. Lists up to 32 for each reason and 128 in total. Upstream MetalLB does not report this field.
                 maxItems: 128
                 items:
                   type: object
-                  required: [severity, message]
+                  required:
+                  - severity
+                  - message
                   properties:
                     severity:
                       type: string
@@ -1802,10 +1659,16 @@ spec:
                 type: array
                 description: Conditions that list the errors and warnings that the component found in the configuration.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -1814,14 +1677,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -1844,12 +1707,13 @@ spec:
                 properties:
                   quarantined:
                     type: array
-                    description: >-
-                      Addresses that are temporarily excluded from assignment because another host on the network uses
-                      them. Reported by the controller only.
+                    description: Addresses that are temporarily excluded from assignment because another host on the network uses them. Reported by the controller only.
                     items:
                       type: object
-                      required: [address, macAddress, expirationTime]
+                      required:
+                      - address
+                      - macAddress
+                      - expirationTime
                       properties:
                         address:
                           type: string
@@ -1863,12 +1727,11 @@ spec:
                           format: date-time
                   contestedServices:
                     type: array
-                    description: >-
-                      Up to ten Services whose load balancer status another controller keeps overwriting. Reported by
-                      the controller only.
+                    description: Up to ten Services whose load balancer status another controller keeps overwriting. Reported by the controller only.
                     items:
                       type: object
-                      required: [service]
+                      required:
+                      - service
                       properties:
                         service:
                           type: string
@@ -1878,27 +1741,19 @@ spec:
                           description: Field manager of the other controller. Omitted if it is unknown.
                   nodeAddresses:
                     type: array
-                    description: >-
-                      IP addresses that are configured on the network interfaces of this speaker's node, including
-                      virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services
-                      that request them. Reported by speakers only.
+                    description: IP addresses that are configured on the network interfaces of this speaker's node, including virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services that request them. Reported by speakers only.
                     maxItems: 1024
                     items:
                       type: string
                   nodeSubnets:
                     type: array
-                    description: >-
-                      IPv4 subnets of the network interfaces on which this speaker can announce, such as 192.0.2.0/24.
-                      For layer 2 pools, the controller assigns the network and broadcast addresses of these subnets
-                      only to Services that request them. Reported by speakers only.
+                    description: IPv4 subnets of the network interfaces on which this speaker can announce, such as 192.0.2.0/24. For layer 2 pools, the controller assigns the network and broadcast addresses of these subnets only to Services that request them. Reported by speakers only.
                     maxItems: 1024
                     items:
                       type: string
                   deadNodes:
                     type: array
-                    description: >-
-                      Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only
-                      if spec.extensions.failover.failedNodePods is "MarkNotReady" in the MetalLB resource.
+                    description: Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only if spec.extensions.failover.failedNodePods is "MarkNotReady" in the MetalLB resource.
                     items:
                       type: string
 ---
@@ -1906,10 +1761,16 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: ipaddresspools.metallb.io
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: metallb.io
   names:
-    categories: [metallb-config]
+    categories:
+    - metallb-config
     kind: IPAddressPool
     listKind: IPAddressPoolList
     plural: ipaddresspools
@@ -1960,10 +1821,9 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          IPAddressPool defines the IP addresses that MetalLB can assign to LoadBalancer Services. The addresses become
-          reachable only if an L2Advertisement or a BGPAdvertisement selects the pool.
-        required: [spec]
+        description: IPAddressPool defines the IP addresses that MetalLB can assign to LoadBalancer Services. The addresses become reachable only if an L2Advertisement or a BGPAdvertisement selects the pool.
+        required:
+        - spec
         properties:
           apiVersion:
             type: string
@@ -1976,62 +1836,45 @@ spec:
           spec:
             type: object
             description: Addresses of the pool and the Services that can use them.
-            required: [addresses]
+            required:
+            - addresses
             properties:
               addresses:
                 type: array
-                description: >-
-                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
-                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
+                description: IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
-                description: >-
-                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
-                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
+                description: Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
               avoidBuggyIPs:
                 type: boolean
-                description: >-
-                  Whether to skip IPv4 addresses that end in .0 or .255, which some network devices drop. Defaults to
-                  false.
+                description: Whether to skip IPv4 addresses that end in .0 or .255, which some network devices drop. Defaults to false.
                 default: false
               serviceAllocation:
                 type: object
-                description: >-
-                  Restricts the pool to certain namespaces or Services and sets its priority among matching pools. A
-                  Service must satisfy both the namespace and the Service restrictions. Among the pools that match a
-                  Service, those that set this field are tried first. If omitted, any Service can use the pool.
+                description: Restricts the pool to certain namespaces or Services and sets its priority among matching pools. A Service must satisfy both the namespace and the Service restrictions. Among the pools that match a Service, those that set this field are tried first. If omitted, any Service can use the pool.
                 nullable: true
                 properties:
                   priority:
                     type: integer
-                    description: >-
-                      Priority of the pool if several pools with serviceAllocation match a Service. Lower numbers are
-                      tried first, and 1 is the highest priority. Pools with priority 0, the default, are tried last.
-                      Pools with equal priority are tried in name order.
+                    description: Priority of the pool if several pools with serviceAllocation match a Service. Lower numbers are tried first, and 1 is the highest priority. Pools with priority 0, the default, are tried last. Pools with equal priority are tried in name order.
                   namespaces:
                     type: array
-                    description: >-
-                      Names of the namespaces whose Services can use the pool. If both this field and namespaceSelectors
-                      are empty, all namespaces can use it.
+                    description: Names of the namespaces whose Services can use the pool. If both this field and namespaceSelectors are empty, all namespaces can use it.
                     items:
                       type: string
                   namespaceSelectors:
                     type: array
-                    description: >-
-                      Label selectors for the namespaces whose Services can use the pool, in addition to those listed in
-                      the "namespaces" field. A namespace must match at least one selector.
+                    description: Label selectors for the namespaces whose Services can use the pool, in addition to those listed in the "namespaces" field. A namespace must match at least one selector.
                     items:
                       type: object
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
-                          description: >-
-                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                            match.
+                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                           additionalProperties:
                             type: string
                         matchExpressions:
@@ -2040,37 +1883,32 @@ spec:
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
-                            required: [key, operator]
+                            required:
+                            - key
+                            - operator
                             properties:
                               key:
                                 type: string
                                 description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: >-
-                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                               values:
                                 type: array
-                                description: >-
-                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
-                                  and DoesNotExist.
+                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
                   serviceSelectors:
                     type: array
-                    description: >-
-                      Label selectors for the Services that can use the pool. A Service must match at least one
-                      selector. If empty, the labels of the Service are not checked.
+                    description: Label selectors for the Services that can use the pool. A Service must match at least one selector. If empty, the labels of the Service are not checked.
                     items:
                       type: object
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
-                          description: >-
-                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                            match.
+                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                           additionalProperties:
                             type: string
                         matchExpressions:
@@ -2079,20 +1917,19 @@ spec:
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
-                            required: [key, operator]
+                            required:
+                            - key
+                            - operator
                             properties:
                               key:
                                 type: string
                                 description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: >-
-                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                               values:
                                 type: array
-                                description: >-
-                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
-                                  and DoesNotExist.
+                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
@@ -2103,42 +1940,26 @@ spec:
                 properties:
                   retainFor:
                     type: string
-                    description: >-
-                      How long the addresses of a deleted Service are kept for a new Service with the same namespace and
-                      name, as a duration such as 30m or 24h. An explicit request from the same namespace ends the
-                      retention early, and so does a Service that finds no other free address. If omitted, addresses are
-                      released immediately.
+                    description: How long the addresses of a deleted Service are kept for a new Service with the same namespace and name, as a duration such as 30m or 24h. An explicit request from the same namespace ends the retention early, and so does a Service of that namespace that finds no other free address. If omitted, any Service can request a released address, but automatic assignment uses it last for 24 hours.
                     maxLength: 32
                     x-kubernetes-validations:
-                    - rule: >-
-                        duration(self) >= duration('0s')
-                      message: >-
-                        retainFor must be a duration that is not negative, such as 30m or 24h
+                    - rule: duration(self) >= duration('0s')
+                      message: retainFor must be a duration that is not negative, such as 30m or 24h
                   externalIPs:
                     type: string
-                    description: >-
-                      Whether addresses of this pool in spec.externalIPs of a LoadBalancer Service count as a request.
-                      With "Request", a Service that has no address yet and requests nothing else gets these addresses.
-                      Envoy Gateway passes the addresses of a Gateway this way. With "Ignore" (the default), the
-                      addresses have no effect on the assignment.
-                    enum: [Ignore, Request]
+                    description: Whether addresses of this pool in spec.externalIPs of a LoadBalancer Service count as a request. With "Request", a Service that has no address yet and requests nothing else gets these addresses. Envoy Gateway passes the addresses of a Gateway this way. With "Ignore" (the default), the addresses have no effect on the assignment.
+                    enum:
+                    - Ignore
+                    - Request
                   announceForClasses:
                     type: array
-                    description: >-
-                      Load balancer classes of other controllers. If such a controller writes an address of this pool
-                      into the status of a Service, the speakers announce the address, unless serviceAllocation excludes
-                      the Service or another Service has the address. MetalLB never changes the status of these Services.
+                    description: Load balancer classes of other controllers. If such a controller writes an address of this pool into the status of a Service, the speakers announce the address, unless serviceAllocation excludes the Service or another Service has the address. MetalLB never changes the status of these Services.
                     items:
                       type: string
                       minLength: 1
                   replaces:
                     type: array
-                    description: >-
-                      Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split,
-                      merge or rename pools without changing the address of a Service. This pool may overlap the named
-                      pools, and gets the shared addresses. Services that request a named pool keep their addresses in
-                      this pool. Advertisements that list a named pool also apply to this pool, unless the named pool
-                      exists and does not overlap this pool.
+                    description: Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split, merge or rename pools without changing the address of a Service. This pool may overlap the named pools, and gets the shared addresses. Services that request a named pool keep their addresses in this pool. Advertisements that list a named pool also apply to this pool, unless the named pool exists and does not overlap this pool.
                     maxItems: 64
                     x-kubernetes-list-type: set
                     items:
@@ -2147,18 +1968,24 @@ spec:
                       maxLength: 253
                   localSharing:
                     type: string
-                    description: >-
-                      Experimental. Whether Services with externalTrafficPolicy Local and the same
-                      metallb.io/allow-shared-ip annotation can share an address although they select different Pods:
-                      "Enabled" or "Disabled" (the default). The address is announced from the nodes that have ready
-                      Pods for the most Services, and a Service without a Pod on these nodes is unreachable. Cannot be
-                      enabled while upstream MetalLB speakers are present.
-                    enum: [Disabled, Enabled]
+                    description: 'Experimental. Whether Services with externalTrafficPolicy Local and the same metallb.io/allow-shared-ip annotation can share an address although they select different Pods: "Enabled" or "Disabled" (the default). The address is announced from the nodes that have ready Pods for the most Services, and a Service without a Pod on these nodes is unreachable. Cannot be enabled while upstream MetalLB speakers are present.'
+                    enum:
+                    - Disabled
+                    - Enabled
           status:
             type: object
-            default: {observedGeneration: -1, assignedIPv4: 0, assignedIPv6: 0, availableIPv4: 0, availableIPv6: 0}
+            default:
+              observedGeneration: -1
+              assignedIPv4: 0
+              assignedIPv6: 0
+              availableIPv4: 0
+              availableIPv6: 0
             description: Whether the controller accepted the pool, and how many of its addresses are in use.
-            required: [assignedIPv4, assignedIPv6, availableIPv4, availableIPv6]
+            required:
+            - assignedIPv4
+            - assignedIPv6
+            - availableIPv4
+            - availableIPv6
             properties:
               assignedIPv4:
                 type: integer
@@ -2174,9 +2001,7 @@ spec:
                 format: int64
               availableIPv6:
                 type: integer
-                description: >-
-                  Number of IPv6 addresses that are not assigned. For very large pools, the value is capped at the
-                  largest signed 64-bit integer.
+                description: Number of IPv6 addresses that are not assigned. For very large pools, the value is capped at the largest signed 64-bit integer.
                 format: int64
               observedGeneration:
                 type: integer
@@ -2190,15 +2015,18 @@ spec:
                   type: string
               conditions:
                 type: array
-                description: >-
-                  Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
-                  explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
+                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -2207,14 +2035,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -2236,10 +2064,16 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: l2advertisements.metallb.io
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: metallb.io
   names:
-    categories: [metallb-config]
+    categories:
+    - metallb-config
     kind: L2Advertisement
     listKind: L2AdvertisementList
     plural: l2advertisements
@@ -2281,9 +2115,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          L2Advertisement announces the assigned addresses of IPAddressPools on the local network, using ARP for IPv4
-          and NDP for IPv6. One node at a time receives the traffic for each address.
+        description: L2Advertisement announces the assigned addresses of IPAddressPools on the local network, using ARP for IPv4 and NDP for IPv6. One node at a time receives the traffic for each address.
         properties:
           apiVersion:
             type: string
@@ -2295,32 +2127,24 @@ spec:
             type: object
           spec:
             type: object
-            description: >-
-              Which addresses are announced, from which nodes, and on which interfaces. An empty spec announces all
-              pools and makes all nodes and interfaces eligible.
+            description: Which addresses are announced, from which nodes, and on which interfaces. An empty spec announces all pools and makes all nodes and interfaces eligible.
             default: {}
             properties:
               ipAddressPools:
                 type: array
-                description: >-
-                  Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all
-                  pools are advertised.
+                description: Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all pools are advertised.
                 items:
                   type: string
               ipAddressPoolSelectors:
                 type: array
-                description: >-
-                  Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A
-                  pool must match at least one selector. If both fields are empty, all pools are advertised.
+                description: Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A pool must match at least one selector. If both fields are empty, all pools are advertised.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -2329,37 +2153,32 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               nodeSelectors:
                 type: array
-                description: >-
-                  Label selectors for the nodes that can announce the addresses. A node must match at least one
-                  selector. If empty, all nodes that run a speaker are eligible.
+                description: Label selectors for the nodes that can announce the addresses. A node must match at least one selector. If empty, all nodes that run a speaker are eligible.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -2368,44 +2187,37 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               interfaces:
                 type: array
-                description: >-
-                  Names of the network interfaces to announce on, such as eth1. If empty, all interfaces are used,
-                  except those that the speaker excludes, such as container interfaces.
+                description: Names of the network interfaces to announce on, such as eth1. If empty, all interfaces are used, except those that the speaker excludes, such as container interfaces.
                 items:
                   type: string
               serviceSelectors:
                 type: array
-                description: >-
-                  Label selectors for the Services to announce. A Service must match at least one selector. If empty,
-                  all Services with an address from the selected pools are announced.
+                description: Label selectors for the Services to announce. A Service must match at least one selector. If empty, all Services with an address from the selected pools are announced.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -2414,32 +2226,30 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               preferredNodeSelectors:
                 type: array
-                description: >-
-                  Preferences for the node that announces an address. A node's score is the sum of the weights of the
-                  entries that match it. Eligible nodes with the highest score are chosen first. Other eligible nodes
-                  remain available for failover.
+                description: Preferences for the node that announces an address. A node's score is the sum of the weights of the entries that match it. Eligible nodes with the highest score are chosen first. Other eligible nodes remain available for failover.
                 items:
                   type: object
-                  required: [weight, preference]
+                  required:
+                  - weight
+                  - preference
                   properties:
                     weight:
                       type: integer
@@ -2449,15 +2259,12 @@ spec:
                       maximum: 100
                     preference:
                       type: object
-                      description: >-
-                        Label selector for the nodes that receive the weight. An empty selector matches all nodes.
+                      description: Label selector for the nodes that receive the weight. An empty selector matches all nodes.
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
-                          description: >-
-                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                            match.
+                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                           additionalProperties:
                             type: string
                         matchExpressions:
@@ -2466,20 +2273,19 @@ spec:
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
-                            required: [key, operator]
+                            required:
+                            - key
+                            - operator
                             properties:
                               key:
                                 type: string
                                 description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: >-
-                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                               values:
                                 type: array
-                                description: >-
-                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
-                                  and DoesNotExist.
+                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
@@ -2490,80 +2296,59 @@ spec:
                 properties:
                   duplicateAddressDetection:
                     type: string
-                    description: >-
-                      Whether to check for other hosts that use a newly assigned address before the address is
-                      announced: "Enabled" (the default) or "Disabled". The check takes about 0.3 seconds and does not
-                      delay failover.
-                    enum: [Enabled, Disabled]
+                    description: 'Whether to check for other hosts that use a newly assigned address before the address is announced: "Enabled" (the default) or "Disabled". The check takes about 0.3 seconds and does not delay failover.'
+                    enum:
+                    - Enabled
+                    - Disabled
                   placement:
                     type: string
-                    description: >-
-                      How addresses are distributed among nodes. With "Hash" (the default), a hash determines the node,
-                      as in upstream MetalLB, so a node that recovers takes its addresses back. With "Balanced", a new
-                      address goes to the node that has the fewest addresses, and stays there until the node fails or is
-                      drained, or until you run "metallb rebalance". "Balanced" is experimental, and takes effect only
-                      when all speakers support it.
-                    enum: [Hash, Balanced]
+                    description: How addresses are distributed among nodes. With "Hash" (the default), a hash determines the node, as in upstream MetalLB, so a node that recovers takes its addresses back. With "Balanced", a new address goes to the node that has the fewest addresses, and stays there until the node fails or is drained, or until you run "metallb rebalance". "Balanced" is experimental, and takes effect only when all speakers support it.
+                    enum:
+                    - Hash
+                    - Balanced
                   onRestart:
                     type: string
-                    description: >-
-                      What happens to a node's addresses while its speaker restarts. With "Keep" (the default), the
-                      addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so
-                      connections stay open. With "Move", the addresses fail over to another node. Use "Move" if your
-                      switches use dynamic ARP inspection.
-                    enum: [Keep, Move]
+                    description: What happens to a node's addresses while its speaker restarts. With "Keep" (the default), the addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so connections stay open. With "Move", the addresses fail over to another node. Use "Move" if your switches use dynamic ARP inspection.
+                    enum:
+                    - Keep
+                    - Move
                   addressResolution:
                     type: string
-                    description: >-
-                      Whether nodes respond to ARP and NDP requests for the addresses: "Enabled" (the default) or
-                      "Disabled". Use "Disabled" together with floatingIPHook in cloud networks that do not learn
-                      addresses from ARP.
-                    enum: [Enabled, Disabled]
+                    description: 'Whether nodes respond to ARP and NDP requests for the addresses: "Enabled" (the default) or "Disabled". Use "Disabled" together with floatingIPHook in cloud networks that do not learn addresses from ARP.'
+                    enum:
+                    - Enabled
+                    - Disabled
                   returnPath:
                     type: object
-                    description: >-
-                      Experimental. Path of the replies to requests that arrive on the network that the addresses are
-                      announced on. If omitted, replies follow the routing table of the node. Takes effect only if
-                      spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
+                    description: Experimental. Path of the replies to requests that arrive on the network that the addresses are announced on. If omitted, replies follow the routing table of the node. Takes effect only if spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
                     nullable: true
                     properties:
                       gateways:
                         type: array
-                        description: >-
-                          Routers that replies are sent through, each with the prefix length of its subnet, such as
-                          "10.50.0.1/24". At most one per IP family. If the nodes have no address in the subnet, list
-                          the interface in spec.interfaces.
+                        description: Routers that replies are sent through, each with the prefix length of its subnet, such as "10.50.0.1/24". At most one per IP family. If the nodes have no address in the subnet, list the interface in spec.interfaces.
                         maxItems: 2
                         items:
                           type: string
                   floatingIPHook:
                     type: object
-                    description: >-
-                      Experimental. HTTPS endpoint that MetalLB calls whenever an address is assigned or moves to a
-                      different node. Use this in cloud networks where only the provider's API can move an address.
+                    description: Experimental. HTTPS endpoint that MetalLB calls whenever an address is assigned or moves to a different node. Use this in cloud networks where only the provider's API can move an address.
                     nullable: true
-                    required: [url]
+                    required:
+                    - url
                     properties:
                       url:
                         type: string
-                        description: >-
-                          URL to call, such as https://floating-ip.example.org/move. Must use HTTPS and must not contain
-                          a user name or password.
+                        description: URL to call, such as https://floating-ip.example.org/move. Must use HTTPS and must not contain a user name or password.
                         pattern: ^https://[^/]
                         maxLength: 2048
                       secretName:
                         type: string
-                        description: >-
-                          Name of a Secret of the type metallb.io/floating-ip-hook in MetalLB's namespace. Its key url
-                          must contain the URL of this hook. The optional key ca.crt contains the CA certificates to
-                          trust instead of the default ones. Every other key is sent as an HTTP header, such as
-                          Authorization.
+                        description: Name of a Secret of the type metallb.io/floating-ip-hook in MetalLB's namespace. Its key url must contain the URL of this hook. The optional key ca.crt contains the CA certificates to trust instead of the default ones. Every other key is sent as an HTTP header, such as Authorization.
           status:
             type: object
-            default: {observedGeneration: -1}
-            description: >-
-              Whether the controller accepted the resource, and the results of the calls to
-              spec.extensions.floatingIPHook.
+            default:
+              observedGeneration: -1
+            description: Whether the controller accepted the resource, and the results of the calls to spec.extensions.floatingIPHook.
             properties:
               observedGeneration:
                 type: integer
@@ -2577,15 +2362,18 @@ spec:
                   type: string
               conditions:
                 type: array
-                description: >-
-                  Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
-                  explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
+                description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -2594,14 +2382,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -2627,7 +2415,11 @@ spec:
                     description: State of the most recent floatingIPHook call for each address.
                     items:
                       type: object
-                      required: [address, node, number, state]
+                      required:
+                      - address
+                      - node
+                      - number
+                      - state
                       properties:
                         address:
                           type: string
@@ -2637,20 +2429,17 @@ spec:
                           description: Name of the node that the address is being moved to.
                         previousNode:
                           type: string
-                          description: >-
-                            Name of the node that previously held this address, as last accepted by the endpoint.
+                          description: Name of the node that previously held this address, as last accepted by the endpoint.
                         number:
                           type: integer
-                          description: >-
-                            Sequence number that increases each time the address moves to a different node. The endpoint
-                            can use it to discard outdated requests.
+                          description: Sequence number that increases each time the address moves to a different node. The endpoint can use it to discard outdated requests.
                           format: int64
                         state:
                           type: string
-                          description: >-
-                            State of the call: "Calling" while the controller is still trying to call the endpoint, or
-                            "Accepted" after the endpoint has accepted the move.
-                          enum: [Calling, Accepted]
+                          description: 'State of the call: "Calling" while the controller is still trying to call the endpoint, or "Accepted" after the endpoint has accepted the move.'
+                          enum:
+                          - Calling
+                          - Accepted
                         message:
                           type: string
                           description: Reason why the most recent call failed.
@@ -2659,10 +2448,16 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: metallbs.metallb.io
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: metallb.io
   names:
-    categories: [metallb-config]
+    categories:
+    - metallb-config
     kind: MetalLB
     listKind: MetalLBList
     plural: metallbs
@@ -2690,10 +2485,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          The MetalLB resource instructs the operator to deploy the controller and the speakers. It must be named
-          "metallb" and be in the operator's namespace. Deleting it removes these components, but keeps the pools,
-          peers, and advertisements.
+        description: The MetalLB resource instructs the operator to deploy the controller and the speakers. It must be named "metallb" and be in the operator's namespace. Deleting it removes these components, but keeps the pools, peers, and advertisements.
         properties:
           apiVersion:
             type: string
@@ -2708,66 +2500,53 @@ spec:
             description: Settings for the controller and the speakers. All fields are optional.
             default: {}
             x-kubernetes-validations:
-            - rule: >-
-                !has(self.extensions) || !has(self.extensions.bfdScheduling) || self.extensions.bfdScheduling == 'Normal' ||
-                !has(self.bgpBackend) || !self.bgpBackend.startsWith('frr')
-              message: >-
-                extensions.bfdScheduling has no effect with an FRR backend; remove it, or set bgpBackend to
-                native
+            - rule: '!has(self.extensions) || !has(self.extensions.bfdScheduling) || self.extensions.bfdScheduling == ''Normal'' || !has(self.bgpBackend) || !self.bgpBackend.startsWith(''frr'')'
+              message: extensions.bfdScheduling has no effect with an FRR backend; remove it, or set bgpBackend to native
             properties:
               image:
                 type: string
                 description: Deprecated and ignored. The operator's environment variables determine the images.
               nodeSelector:
                 type: object
-                description: >-
-                  Labels that a node must have to run a speaker. Only nodes that run a speaker can announce addresses.
-                  If omitted, speakers run on all Linux nodes whose taints they tolerate.
+                description: Labels that a node must have to run a speaker. Only nodes that run a speaker can announce addresses. If omitted, speakers run on all Linux nodes whose taints they tolerate.
                 nullable: true
                 additionalProperties:
                   type: string
               speakerTolerations:
                 type: array
-                description: >-
-                  Additional tolerations for the speaker Pods. Speakers always tolerate the NoSchedule taints of control
-                  plane nodes.
+                description: Additional tolerations for the speaker Pods. Speakers always tolerate the NoSchedule taints of control plane nodes.
                 items:
                   type: object
                   properties:
                     key:
                       type: string
-                      description: >-
-                        Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches
-                        all taints.
+                      description: Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches all taints.
                     operator:
                       type: string
-                      description: >-
-                        How the taint's value is compared: "Equal" (the default) or "Exists", which matches any value.
+                      description: 'How the taint''s value is compared: "Equal" (the default) or "Exists", which matches any value.'
                     value:
                       type: string
                       description: Taint value to tolerate. Must be empty if the operator is "Exists".
                     effect:
                       type: string
-                      description: >-
-                        Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are
-                        tolerated.
+                      description: 'Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are tolerated.'
                     tolerationSeconds:
                       type: integer
-                      description: >-
-                        Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute
-                        effect. If omitted, the taint is tolerated indefinitely.
+                      description: Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute effect. If omitted, the taint is tolerated indefinitely.
                       format: int64
               logLevel:
                 type: string
-                description: >-
-                  Log level of the controller and the speakers: "all", "debug", "info", "warn", "error", or "none".
-                  Defaults to "info".
-                enum: [all, debug, info, warn, error, none]
+                description: 'Log level of the controller and the speakers: "all", "debug", "info", "warn", "error", or "none". Defaults to "info".'
+                enum:
+                - all
+                - debug
+                - info
+                - warn
+                - error
+                - none
               controllerNodeSelector:
                 type: object
-                description: >-
-                  Labels that a node must have to run the controller. If omitted, the controller can run on any Linux
-                  node.
+                description: Labels that a node must have to run the controller. If omitted, the controller can run on any Linux node.
                 nullable: true
                 additionalProperties:
                   type: string
@@ -2779,26 +2558,19 @@ spec:
                   properties:
                     key:
                       type: string
-                      description: >-
-                        Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches
-                        all taints.
+                      description: Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches all taints.
                     operator:
                       type: string
-                      description: >-
-                        How the taint's value is compared: "Equal" (the default) or "Exists", which matches any value.
+                      description: 'How the taint''s value is compared: "Equal" (the default) or "Exists", which matches any value.'
                     value:
                       type: string
                       description: Taint value to tolerate. Must be empty if the operator is "Exists".
                     effect:
                       type: string
-                      description: >-
-                        Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are
-                        tolerated.
+                      description: 'Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are tolerated.'
                     tolerationSeconds:
                       type: integer
-                      description: >-
-                        Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute
-                        effect. If omitted, the taint is tolerated indefinitely.
+                      description: Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute effect. If omitted, the taint is tolerated indefinitely.
                       format: int64
               controllerConfig:
                 type: object
@@ -2807,14 +2579,10 @@ spec:
                 properties:
                   priorityClassName:
                     type: string
-                    description: >-
-                      Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the
-                      namespace allows that class. To use no PriorityClass, set this field to an empty string.
+                    description: Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the namespace allows that class. To use no PriorityClass, set this field to an empty string.
                   runtimeClassName:
                     type: string
-                    description: >-
-                      Name of the RuntimeClass for the controller Pods. If omitted, the default container runtime is
-                      used.
+                    description: Name of the RuntimeClass for the controller Pods. If omitted, the default container runtime is used.
                   affinity:
                     type: object
                     description: Affinity rules for the controller Pods, in the same format as spec.affinity of a Pod.
@@ -2827,13 +2595,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [preference, weight]
+                              required:
+                              - preference
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -2846,64 +2614,59 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists,
-                                              DoesNotExist, Gt, or Lt.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, empty for Exists
-                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchFields:
                                       type: array
                                       description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
-                                            description: >-
-                                              Node field that the requirement applies to. Only metadata.name is
-                                              supported.
+                                            description: Node field that the requirement applies to. Only metadata.name is supported.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the node field is compared with the "values" field: In or NotIn.
+                                            description: 'How the node field is compared with the "values" field: In or NotIn.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Value to compare the field with. The list must have exactly one entry.
+                                            description: Value to compare the field with. The list must have exactly one entry.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: object
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             nullable: true
                             x-kubernetes-map-type: atomic
-                            required: [nodeSelectorTerms]
+                            required:
+                            - nodeSelectorTerms
                             properties:
                               nodeSelectorTerms:
                                 type: array
-                                description: >-
-                                  Sets of node requirements. A node must meet all requirements of at least one set.
+                                description: Sets of node requirements. A node must meet all requirements of at least one set.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: object
@@ -2911,51 +2674,48 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists,
-                                              DoesNotExist, Gt, or Lt.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, empty for Exists
-                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchFields:
                                       type: array
                                       description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
-                                            description: >-
-                                              Node field that the requirement applies to. Only metadata.name is
-                                              supported.
+                                            description: Node field that the requirement applies to. Only metadata.name is supported.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the node field is compared with the "values" field: In or NotIn.
+                                            description: 'How the node field is compared with the "values" field: In or NotIn.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Value to compare the field with. The list must have exactly one entry.
+                                            description: Value to compare the field with. The list must have exactly one entry.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                       podAffinity:
                         type: object
                         description: Rules that place the Pods in the same topology domain as certain other Pods.
@@ -2963,13 +2723,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [podAffinityTerm, weight]
+                              required:
+                              - podAffinityTerm
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -2978,122 +2738,106 @@ spec:
                                 podAffinityTerm:
                                   type: object
                                   description: The other Pods and the topology domain that this rule refers to.
-                                  required: [topologyKey]
+                                  required:
+                                  - topologyKey
                                   properties:
                                     topologyKey:
                                       type: string
-                                      description: >-
-                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
-                                        Nodes with the same value are in the same domain.
+                                      description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
+                                      description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaceSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in the "namespaces" field. An empty selector matches all namespaces.
+                                      description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaces:
                                       type: array
-                                      description: >-
-                                        Namespaces of the other Pods. If both this field and namespaceSelector are
-                                        omitted, the Pod's own namespace is used.
+                                      description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     matchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Keys of labels whose values must be the same on the other Pods as on the Pod
-                                        being scheduled.
+                                      description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     mismatchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Label keys for which the other Pods must not have the same value as the Pod
-                                        being scheduled.
+                                      description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [topologyKey]
+                              required:
+                              - topologyKey
                               properties:
                                 topologyKey:
                                   type: string
-                                  description: >-
-                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
-                                    with the same value are in the same domain.
+                                  description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                 labelSelector:
                                   type: object
                                   description: Label selector for the other Pods. If omitted, the rule matches no Pods.
@@ -3101,92 +2845,81 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaceSelector:
                                   type: object
-                                  description: >-
-                                    Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    the "namespaces" field. An empty selector matches all namespaces.
+                                  description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaces:
                                   type: array
-                                  description: >-
-                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
-                                    the Pod's own namespace is used.
+                                  description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 matchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
-                                    scheduled.
+                                  description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 mismatchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Label keys for which the other Pods must not have the same value as the Pod being
-                                    scheduled.
+                                  description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                       podAntiAffinity:
                         type: object
                         description: Rules that keep the Pods out of the topology domains of certain other Pods.
@@ -3194,13 +2927,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [podAffinityTerm, weight]
+                              required:
+                              - podAffinityTerm
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -3209,122 +2942,106 @@ spec:
                                 podAffinityTerm:
                                   type: object
                                   description: The other Pods and the topology domain that this rule refers to.
-                                  required: [topologyKey]
+                                  required:
+                                  - topologyKey
                                   properties:
                                     topologyKey:
                                       type: string
-                                      description: >-
-                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
-                                        Nodes with the same value are in the same domain.
+                                      description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
+                                      description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaceSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in the "namespaces" field. An empty selector matches all namespaces.
+                                      description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaces:
                                       type: array
-                                      description: >-
-                                        Namespaces of the other Pods. If both this field and namespaceSelector are
-                                        omitted, the Pod's own namespace is used.
+                                      description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     matchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Keys of labels whose values must be the same on the other Pods as on the Pod
-                                        being scheduled.
+                                      description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     mismatchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Label keys for which the other Pods must not have the same value as the Pod
-                                        being scheduled.
+                                      description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [topologyKey]
+                              required:
+                              - topologyKey
                               properties:
                                 topologyKey:
                                   type: string
-                                  description: >-
-                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
-                                    with the same value are in the same domain.
+                                  description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                 labelSelector:
                                   type: object
                                   description: Label selector for the other Pods. If omitted, the rule matches no Pods.
@@ -3332,92 +3049,81 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaceSelector:
                                   type: object
-                                  description: >-
-                                    Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    the "namespaces" field. An empty selector matches all namespaces.
+                                  description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaces:
                                   type: array
-                                  description: >-
-                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
-                                    the Pod's own namespace is used.
+                                  description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 matchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
-                                    scheduled.
+                                  description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 mismatchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Label keys for which the other Pods must not have the same value as the Pod being
-                                    scheduled.
+                                  description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                   annotations:
                     type: object
                     description: Annotations to add to the controller Pods.
@@ -3426,23 +3132,20 @@ spec:
                       type: string
                   resources:
                     type: object
-                    description: >-
-                      CPU and memory requests and limits for the controller container, in the same format as in a Pod.
-                      If omitted, the container has no limits. In that case, it requests 100m of CPU and 64Mi of
-                      memory if the Pod has a system-critical priority class.
+                    description: CPU and memory requests and limits for the controller container, in the same format as in a Pod. If omitted, the container has no limits. In that case, it requests 100m of CPU and 64Mi of memory if the Pod has a system-critical priority class.
                     nullable: true
                     properties:
                       claims:
                         type: array
-                        description: >-
-                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
-                          refer to a resource claim of the Pod.
+                        description: Resource claims that the container uses, for dynamic resource allocation. Each entry must refer to a resource claim of the Pod.
                         nullable: true
                         x-kubernetes-list-type: map
-                        x-kubernetes-list-map-keys: [name]
+                        x-kubernetes-list-map-keys:
+                        - name
                         items:
                           type: object
-                          required: [name]
+                          required:
+                          - name
                           properties:
                             name:
                               type: string
@@ -3452,8 +3155,7 @@ spec:
                               description: Name of a request within the claim. If empty, the whole claim is used.
                       limits:
                         type: object
-                        description: >-
-                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
+                        description: Maximum amount of each resource that the container can use, such as 200Mi for memory.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -3478,13 +3180,10 @@ spec:
                 properties:
                   priorityClassName:
                     type: string
-                    description: >-
-                      Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace
-                      allows that class. To use no PriorityClass, set this field to an empty string.
+                    description: Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace allows that class. To use no PriorityClass, set this field to an empty string.
                   runtimeClassName:
                     type: string
-                    description: >-
-                      Name of the RuntimeClass for the speaker Pods. If omitted, the default container runtime is used.
+                    description: Name of the RuntimeClass for the speaker Pods. If omitted, the default container runtime is used.
                   affinity:
                     type: object
                     description: Affinity rules for the speaker Pods, in the same format as spec.affinity of a Pod.
@@ -3497,13 +3196,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [preference, weight]
+                              required:
+                              - preference
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -3516,64 +3215,59 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists,
-                                              DoesNotExist, Gt, or Lt.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, empty for Exists
-                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchFields:
                                       type: array
                                       description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
-                                            description: >-
-                                              Node field that the requirement applies to. Only metadata.name is
-                                              supported.
+                                            description: Node field that the requirement applies to. Only metadata.name is supported.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the node field is compared with the "values" field: In or NotIn.
+                                            description: 'How the node field is compared with the "values" field: In or NotIn.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Value to compare the field with. The list must have exactly one entry.
+                                            description: Value to compare the field with. The list must have exactly one entry.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: object
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             nullable: true
                             x-kubernetes-map-type: atomic
-                            required: [nodeSelectorTerms]
+                            required:
+                            - nodeSelectorTerms
                             properties:
                               nodeSelectorTerms:
                                 type: array
-                                description: >-
-                                  Sets of node requirements. A node must meet all requirements of at least one set.
+                                description: Sets of node requirements. A node must meet all requirements of at least one set.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: object
@@ -3581,51 +3275,48 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists,
-                                              DoesNotExist, Gt, or Lt.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, empty for Exists
-                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchFields:
                                       type: array
                                       description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
-                                            description: >-
-                                              Node field that the requirement applies to. Only metadata.name is
-                                              supported.
+                                            description: Node field that the requirement applies to. Only metadata.name is supported.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the node field is compared with the "values" field: In or NotIn.
+                                            description: 'How the node field is compared with the "values" field: In or NotIn.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Value to compare the field with. The list must have exactly one entry.
+                                            description: Value to compare the field with. The list must have exactly one entry.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                       podAffinity:
                         type: object
                         description: Rules that place the Pods in the same topology domain as certain other Pods.
@@ -3633,13 +3324,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [podAffinityTerm, weight]
+                              required:
+                              - podAffinityTerm
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -3648,122 +3339,106 @@ spec:
                                 podAffinityTerm:
                                   type: object
                                   description: The other Pods and the topology domain that this rule refers to.
-                                  required: [topologyKey]
+                                  required:
+                                  - topologyKey
                                   properties:
                                     topologyKey:
                                       type: string
-                                      description: >-
-                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
-                                        Nodes with the same value are in the same domain.
+                                      description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
+                                      description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaceSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in the "namespaces" field. An empty selector matches all namespaces.
+                                      description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaces:
                                       type: array
-                                      description: >-
-                                        Namespaces of the other Pods. If both this field and namespaceSelector are
-                                        omitted, the Pod's own namespace is used.
+                                      description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     matchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Keys of labels whose values must be the same on the other Pods as on the Pod
-                                        being scheduled.
+                                      description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     mismatchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Label keys for which the other Pods must not have the same value as the Pod
-                                        being scheduled.
+                                      description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [topologyKey]
+                              required:
+                              - topologyKey
                               properties:
                                 topologyKey:
                                   type: string
-                                  description: >-
-                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
-                                    with the same value are in the same domain.
+                                  description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                 labelSelector:
                                   type: object
                                   description: Label selector for the other Pods. If omitted, the rule matches no Pods.
@@ -3771,92 +3446,81 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaceSelector:
                                   type: object
-                                  description: >-
-                                    Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    the "namespaces" field. An empty selector matches all namespaces.
+                                  description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaces:
                                   type: array
-                                  description: >-
-                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
-                                    the Pod's own namespace is used.
+                                  description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 matchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
-                                    scheduled.
+                                  description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 mismatchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Label keys for which the other Pods must not have the same value as the Pod being
-                                    scheduled.
+                                  description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                       podAntiAffinity:
                         type: object
                         description: Rules that keep the Pods out of the topology domains of certain other Pods.
@@ -3864,13 +3528,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [podAffinityTerm, weight]
+                              required:
+                              - podAffinityTerm
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -3879,122 +3543,106 @@ spec:
                                 podAffinityTerm:
                                   type: object
                                   description: The other Pods and the topology domain that this rule refers to.
-                                  required: [topologyKey]
+                                  required:
+                                  - topologyKey
                                   properties:
                                     topologyKey:
                                       type: string
-                                      description: >-
-                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
-                                        Nodes with the same value are in the same domain.
+                                      description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
+                                      description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaceSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in the "namespaces" field. An empty selector matches all namespaces.
+                                      description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaces:
                                       type: array
-                                      description: >-
-                                        Namespaces of the other Pods. If both this field and namespaceSelector are
-                                        omitted, the Pod's own namespace is used.
+                                      description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     matchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Keys of labels whose values must be the same on the other Pods as on the Pod
-                                        being scheduled.
+                                      description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     mismatchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Label keys for which the other Pods must not have the same value as the Pod
-                                        being scheduled.
+                                      description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [topologyKey]
+                              required:
+                              - topologyKey
                               properties:
                                 topologyKey:
                                   type: string
-                                  description: >-
-                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
-                                    with the same value are in the same domain.
+                                  description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                 labelSelector:
                                   type: object
                                   description: Label selector for the other Pods. If omitted, the rule matches no Pods.
@@ -4002,92 +3650,81 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaceSelector:
                                   type: object
-                                  description: >-
-                                    Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    the "namespaces" field. An empty selector matches all namespaces.
+                                  description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaces:
                                   type: array
-                                  description: >-
-                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
-                                    the Pod's own namespace is used.
+                                  description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 matchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
-                                    scheduled.
+                                  description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 mismatchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Label keys for which the other Pods must not have the same value as the Pod being
-                                    scheduled.
+                                  description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                   annotations:
                     type: object
                     description: Annotations to add to the speaker Pods.
@@ -4096,23 +3733,20 @@ spec:
                       type: string
                   resources:
                     type: object
-                    description: >-
-                      CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If
-                      omitted, the container has no limits. In that case, it requests 100m of CPU and 64Mi of
-                      memory if the Pod has a system-critical priority class.
+                    description: CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If omitted, the container has no limits. In that case, it requests 100m of CPU and 64Mi of memory if the Pod has a system-critical priority class.
                     nullable: true
                     properties:
                       claims:
                         type: array
-                        description: >-
-                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
-                          refer to a resource claim of the Pod.
+                        description: Resource claims that the container uses, for dynamic resource allocation. Each entry must refer to a resource claim of the Pod.
                         nullable: true
                         x-kubernetes-list-type: map
-                        x-kubernetes-list-map-keys: [name]
+                        x-kubernetes-list-map-keys:
+                        - name
                         items:
                           type: object
-                          required: [name]
+                          required:
+                          - name
                           properties:
                             name:
                               type: string
@@ -4122,8 +3756,7 @@ spec:
                               description: Name of a request within the claim. If empty, the whole claim is used.
                       limits:
                         type: object
-                        description: >-
-                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
+                        description: Maximum amount of each resource that the container can use, such as 200Mi for memory.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -4143,23 +3776,14 @@ spec:
                           x-kubernetes-int-or-string: true
               loadBalancerClass:
                 type: string
-                description: >-
-                  Load balancer class that MetalLB handles, such as example.com/metallb. If set, MetalLB handles only
-                  Services with this value in spec.loadBalancerClass. If omitted, it handles only Services that have no
-                  class.
+                description: Load balancer class that MetalLB handles, such as example.com/metallb. If set, MetalLB handles only Services with this value in spec.loadBalancerClass. If omitted, it handles only Services that have no class.
                 pattern: ^([a-z0-9A-Z]([\w.\-]*[a-z0-9A-Z])?/)?[a-z0-9A-Z]([\w.\-]*[a-z0-9A-Z])?$
               bgpBackend:
                 type: string
-                description: >-
-                  BGP implementation to use: "native" (built into the speaker), "frr" (FRR in the speaker Pod),
-                  "frr-k8s" (deployed by the operator), or "frr-k8s-external" (deployed separately). If omitted,
-                  existing speakers keep their backend. New installations use "native", or "frr-k8s-external" if the
-                  operator runs with DEPLOY_FRRK8S_FROM_CNO set to true.
+                description: 'BGP implementation to use: "native" (built into the speaker), "frr" (FRR in the speaker Pod), "frr-k8s" (deployed by the operator), or "frr-k8s-external" (deployed separately). If omitted, existing speakers keep their backend. New installations use "native", or "frr-k8s-external" if the operator runs with DEPLOY_FRRK8S_FROM_CNO set to true.'
               speakerGratuitousARPInterval:
                 type: string
-                description: >-
-                  Interval at which speakers repeat gratuitous ARP and unsolicited NDP messages for each address, as a
-                  duration such as 60s. If omitted or 0, the messages are not repeated periodically.
+                description: Interval at which speakers repeat gratuitous ARP and unsolicited NDP messages for each address, as a duration such as 60s. If omitted or 0, the messages are not repeated periodically.
               frrk8sConfig:
                 type: object
                 description: Settings for the frr-k8s and frr-k8s-external backends.
@@ -4167,140 +3791,93 @@ spec:
                 properties:
                   alwaysBlock:
                     type: array
-                    description: >-
-                      CIDR blocks to protect, such as the Pod and Service networks. The frr-k8s daemons never accept
-                      routes to these blocks from a peer. Applies only if bgpBackend is "frr-k8s".
+                    description: CIDR blocks to protect, such as the Pod and Service networks. The frr-k8s daemons never accept routes to these blocks from a peer. Applies only if bgpBackend is "frr-k8s".
                     items:
                       type: string
                   namespace:
                     type: string
-                    description: >-
-                      Namespace that frr-k8s runs in if bgpBackend is "frr-k8s-external". Required for that backend,
-                      unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
+                    description: Namespace that frr-k8s runs in if bgpBackend is "frr-k8s-external". Required for that backend, unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
                   secretPassthrough:
                     type: boolean
-                    description: >-
-                      Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password
-                      itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is
-                      "frr-k8s-external". Defaults to false.
+                    description: Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is "frr-k8s-external". Defaults to false.
               extensions:
                 type: object
                 description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
                 x-kubernetes-validations:
-                - rule: >-
-                    !has(self.speakers) || self.speakers == 'Enabled' ||
-                    !has(self.failover) || (
-                    (!has(self.failover.detection) || self.failover.detection == 'Standard') &&
-                    (!has(self.failover.serviceProbes) || self.failover.serviceProbes == 'Enabled') &&
-                    (!has(self.failover.failedNodePods) || self.failover.failedNodePods == 'Keep') &&
-                    (!has(self.failover.connections) || self.failover.connections == 'Reset') &&
-                    (!has(self.failover.drainOn) || size(self.failover.drainOn) == 0))
-                  message: >-
-                    failover has no effect if speakers is Disabled; remove one of the fields
-                - rule: >-
-                    !has(self.speakers) || self.speakers == 'Enabled' ||
-                    !has(self.icmpReplies) || self.icmpReplies == 'Disabled'
-                  message: >-
-                    icmpReplies has no effect if speakers is Disabled; remove one of the fields
-                - rule: >-
-                    !has(self.speakers) || self.speakers == 'Enabled' ||
-                    !has(self.returnPaths) || !has(self.returnPaths.mode) || self.returnPaths.mode == 'Disabled'
-                  message: >-
-                    returnPaths has no effect if speakers is Disabled; remove one of the fields
-                - rule: >-
-                    !has(self.speakers) || self.speakers == 'Enabled' ||
-                    !has(self.bfdScheduling) || self.bfdScheduling == 'Normal'
-                  message: >-
-                    bfdScheduling has no effect if speakers is Disabled; remove one of the fields
+                - rule: '!has(self.speakers) || self.speakers == ''Enabled'' || !has(self.failover) || ( (!has(self.failover.detection) || self.failover.detection == ''Standard'') && (!has(self.failover.serviceProbes) || self.failover.serviceProbes == ''Enabled'') && (!has(self.failover.failedNodePods) || self.failover.failedNodePods == ''Keep'') && (!has(self.failover.connections) || self.failover.connections == ''Reset'') && (!has(self.failover.drainOn) || size(self.failover.drainOn) == 0))'
+                  message: failover has no effect if speakers is Disabled; remove one of the fields
+                - rule: '!has(self.speakers) || self.speakers == ''Enabled'' || !has(self.icmpReplies) || self.icmpReplies == ''Disabled'''
+                  message: icmpReplies has no effect if speakers is Disabled; remove one of the fields
+                - rule: '!has(self.speakers) || self.speakers == ''Enabled'' || !has(self.returnPaths) || !has(self.returnPaths.mode) || self.returnPaths.mode == ''Disabled'''
+                  message: returnPaths has no effect if speakers is Disabled; remove one of the fields
+                - rule: '!has(self.speakers) || self.speakers == ''Enabled'' || !has(self.bfdScheduling) || self.bfdScheduling == ''Normal'''
+                  message: bfdScheduling has no effect if speakers is Disabled; remove one of the fields
                 properties:
                   failover:
                     type: object
-                    description: >-
-                      When traffic moves away from a node, and what happens to its Pods and connections. Changing these
-                      settings restarts the speakers.
+                    description: When traffic moves away from a node, and what happens to its Pods and connections. Changing these settings restarts the speakers.
                     nullable: true
                     x-kubernetes-validations:
-                    - rule: >-
-                        !has(self.failedNodePods) || self.failedNodePods == 'Keep' ||
-                        !has(self.detection) || self.detection != 'GossipOnly'
-                      message: >-
-                        failedNodePods has no effect if detection is GossipOnly; set detection to Standard or Fast
+                    - rule: '!has(self.failedNodePods) || self.failedNodePods == ''Keep'' || !has(self.detection) || self.detection != ''GossipOnly'''
+                      message: failedNodePods has no effect if detection is GossipOnly; set detection to Standard or Fast
                     properties:
                       detection:
                         type: string
-                        description: >-
-                          How quickly speakers detect a failed node. With "Standard" (the default), layer 2 addresses
-                          stay on a node through 3 seconds of silence and move within 4 seconds of a crash, or after
-                          about 6 seconds while upstream MetalLB speakers are running. With "Fast", detection takes less
-                          than 1 second, but half a second of packet loss can move addresses, and gossip traffic is
-                          about four times as high. With "GossipOnly", detection takes about 6 seconds and addresses
-                          move whenever a speaker restarts, as in upstream MetalLB.
-                        enum: [Standard, Fast, GossipOnly]
+                        description: How quickly speakers detect a failed node. With "Standard" (the default), layer 2 addresses stay on a node through 3 seconds of silence and move within 4 seconds of a crash, or after about 6 seconds while upstream MetalLB speakers are running. With "Fast", detection takes less than 1 second, but half a second of packet loss can move addresses, and gossip traffic is about four times as high. With "GossipOnly", detection takes about 6 seconds and addresses move whenever a speaker restarts, as in upstream MetalLB.
+                        enum:
+                        - Standard
+                        - Fast
+                        - GossipOnly
                       serviceProbes:
                         type: string
-                        description: >-
-                          Whether speakers send a few TCP SYNs to Services through a node that has just returned, whose
-                          speaker is down or unreachable, or that is NetworkUnavailable: "Enabled" (the default) or
-                          "Disabled". The results only delay moves of addresses, and healthy nodes are never probed.
-                          With "Disabled", a node keeps its layer 2 addresses for up to 30 seconds while its speaker
-                          restarts, and addresses move without delay in the other cases.
-                        enum: [Enabled, Disabled]
+                        description: 'Whether speakers send a few TCP SYNs to Services through a node that has just returned, whose speaker is down or unreachable, or that is NetworkUnavailable: "Enabled" (the default) or "Disabled". The results only delay moves of addresses, and healthy nodes are never probed. With "Disabled", a node keeps its layer 2 addresses for up to 30 seconds while its speaker restarts, and addresses move without delay in the other cases.'
+                        enum:
+                        - Enabled
+                        - Disabled
                       failedNodePods:
                         type: string
-                        description: >-
-                          What happens to the Pods of a failed node. With "Keep" (the default), they remain Service
-                          endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With
-                          "MarkNotReady", the controller sets their Ready condition to False about 1 second after a
-                          majority of the speakers have detected the failure. It marks only the Pods of ReplicaSets and
-                          DaemonSets, unless they have the annotation metallb.io/keep-ready. "MarkNotReady" requires
-                          Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly
-                          detection.
-                        enum: [Keep, MarkNotReady]
+                        description: What happens to the Pods of a failed node. With "Keep" (the default), they remain Service endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the controller sets their Ready condition to False about 1 second after a majority of the speakers have detected the failure. It marks only the Pods of ReplicaSets and DaemonSets, unless they have the annotation metallb.io/keep-ready. "MarkNotReady" requires Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly detection.
+                        enum:
+                        - Keep
+                        - MarkNotReady
                       connections:
                         type: string
-                        description: >-
-                          What happens to open TCP connections when an address moves to another node or a router
-                          rehashes its ECMP flows: "Reset" (the default) or "Handover". With "Handover", the connections
-                          survive, because a node forwards the packets of unknown connections to the nodes that may hold
-                          them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover"
-                          requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The
-                          nodes that announce an address must share a subnet.
-                        enum: [Reset, Handover]
+                        description: 'What happens to open TCP connections when an address moves to another node or a router rehashes its ECMP flows: "Reset" (the default) or "Handover". With "Handover", the connections survive, because a node forwards the packets of unknown connections to the nodes that may hold them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover" requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The nodes that announce an address must share a subnet.'
+                        enum:
+                        - Reset
+                        - Handover
                       drainOn:
                         type: array
-                        description: >-
-                          Node states that move layer 2 addresses and BGP routes away from a node, provided that another
-                          eligible node exists. "Cordoned" means that the node is unschedulable. "OutOfService" means
-                          that the node has the node.kubernetes.io/out-of-service taint. "MaintenancePlanned",
-                          "DrainInProgress", "Drained", "MaintenanceInProgress" and "GracefulNodeShutdownInProgress" are
-                          Node conditions and require Kubernetes 1.37 or later. If omitted, none of these states has an
-                          effect.
+                        description: Node states that move layer 2 addresses and BGP routes away from a node, provided that another eligible node exists. "Cordoned" means that the node is unschedulable. "OutOfService" means that the node has the node.kubernetes.io/out-of-service taint. "MaintenancePlanned", "DrainInProgress", "Drained", "MaintenanceInProgress" and "GracefulNodeShutdownInProgress" are Node conditions and require Kubernetes 1.37 or later. If omitted, none of these states has an effect.
                         nullable: true
                         x-kubernetes-list-type: set
                         items:
                           type: string
-                          enum: [Cordoned, OutOfService, MaintenancePlanned, DrainInProgress, Drained, MaintenanceInProgress, GracefulNodeShutdownInProgress]
+                          enum:
+                          - Cordoned
+                          - OutOfService
+                          - MaintenancePlanned
+                          - DrainInProgress
+                          - Drained
+                          - MaintenanceInProgress
+                          - GracefulNodeShutdownInProgress
                   sidecarResources:
                     type: object
-                    description: >-
-                      CPU and memory requests and limits for each additional container of the frr and frr-k8s backends,
-                      in the same format as in a Pod. Applies to FRR, its sidecars, the init containers, and the status
-                      cleaner. Set this field if a ResourceQuota requires limits. If omitted, these containers have no
-                      limits.
+                    description: CPU and memory requests and limits for each additional container of the frr and frr-k8s backends, in the same format as in a Pod. Applies to FRR, its sidecars, the init containers, and the status cleaner. Set this field if a ResourceQuota requires limits. If omitted, these containers have no limits.
                     nullable: true
                     properties:
                       claims:
                         type: array
-                        description: >-
-                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
-                          refer to a resource claim of the Pod.
+                        description: Resource claims that the container uses, for dynamic resource allocation. Each entry must refer to a resource claim of the Pod.
                         nullable: true
                         x-kubernetes-list-type: map
-                        x-kubernetes-list-map-keys: [name]
+                        x-kubernetes-list-map-keys:
+                        - name
                         items:
                           type: object
-                          required: [name]
+                          required:
+                          - name
                           properties:
                             name:
                               type: string
@@ -4310,8 +3887,7 @@ spec:
                               description: Name of a request within the claim. If empty, the whole claim is used.
                       limits:
                         type: object
-                        description: >-
-                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
+                        description: Maximum amount of each resource that the container can use, such as 200Mi for memory.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -4331,101 +3907,75 @@ spec:
                           x-kubernetes-int-or-string: true
                   bfdScheduling:
                     type: string
-                    description: >-
-                      CPU scheduling policy of the speaker's BFD thread: "Normal" (the default) or "Realtime". With
-                      "Realtime", BFD takes priority over ordinary processes, which prevents false failure detections on
-                      busy nodes with short BFD intervals. "Realtime" also adds the SYS_NICE capability to the speakers.
-                      Supported by the native backend only.
-                    enum: [Normal, Realtime]
+                    description: 'CPU scheduling policy of the speaker''s BFD thread: "Normal" (the default) or "Realtime". With "Realtime", BFD takes priority over ordinary processes, which prevents false failure detections on busy nodes with short BFD intervals. "Realtime" also adds the SYS_NICE capability to the speakers. Supported by the native backend only.'
+                    enum:
+                    - Normal
+                    - Realtime
                   icmpReplies:
                     type: string
-                    description: >-
-                      Experimental. Whether announced addresses reply like host addresses: "Disabled" (the default) or
-                      "Enabled". If enabled, an address responds to ping while one of its Services is working, and
-                      rejects connections to ports that no Service uses. Each speaker then maintains the nftables table
-                      "inet metallb" and has the NET_ADMIN capability. Not supported with kube-proxy in IPVS mode.
-                    enum: [Disabled, Enabled]
+                    description: 'Experimental. Whether announced addresses reply like host addresses: "Disabled" (the default) or "Enabled". If enabled, an address responds to ping while one of its Services is working, and rejects connections to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and has the NET_ADMIN capability. Not supported with kube-proxy in IPVS mode.'
+                    enum:
+                    - Disabled
+                    - Enabled
                   returnPaths:
                     type: object
-                    description: >-
-                      Experimental. Policy routing that sends replies through the router that delivered the request.
-                      Change the marks, tables and priorities only if other software on the nodes uses the same values.
+                    description: Experimental. Policy routing that sends replies through the router that delivered the request. Change the marks, tables and priorities only if other software on the nodes uses the same values.
                     nullable: true
                     x-kubernetes-validations:
-                    - rule: >-
-                        (has(self.mode) && self.mode == 'Enabled') ||
-                        !(has(self.firstMarkBit) || has(self.firstTable) || has(self.firstRulePriority))
-                      message: >-
-                        firstMarkBit, firstTable and firstRulePriority have no effect unless mode is Enabled; set
-                        mode, or remove them
+                    - rule: (has(self.mode) && self.mode == 'Enabled') || !(has(self.firstMarkBit) || has(self.firstTable) || has(self.firstRulePriority))
+                      message: firstMarkBit, firstTable and firstRulePriority have no effect unless mode is Enabled; set mode, or remove them
                     properties:
                       mode:
                         type: string
-                        description: >-
-                          Whether speakers apply spec.extensions.returnPath of L2Advertisements and BGPPeers: "Disabled"
-                          (the default) or "Enabled". If enabled, each speaker maintains nftables rules, routes and
-                          routing rules, and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables
-                          mode, or OVN-Kubernetes.
-                        enum: [Disabled, Enabled]
+                        description: 'Whether speakers apply spec.extensions.returnPath of L2Advertisements and BGPPeers: "Disabled" (the default) or "Enabled". If enabled, each speaker maintains nftables rules, routes and routing rules, and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes.'
+                        enum:
+                        - Disabled
+                        - Enabled
                       firstMarkBit:
                         type: integer
-                        description: >-
-                          Lowest of the five consecutive bits that are used in the packet mark and the conntrack mark,
-                          from 0 to 27. Defaults to 2, which is the mask 0x7c, or to 24 with OVN-Kubernetes.
+                        description: Lowest of the five consecutive bits that are used in the packet mark and the conntrack mark, from 0 to 27. Defaults to 2, which is the mask 0x7c, or to 24 with OVN-Kubernetes.
                         format: int32
                         minimum: 0
                         maximum: 27
                       firstTable:
                         type: integer
-                        description: >-
-                          First of 15 consecutive routing tables, one for each gateway of an IP family. From 256 to
-                          2147483647. Defaults to 20100.
+                        description: First of 15 consecutive routing tables, one for each gateway of an IP family. From 256 to 2147483647. Defaults to 20100.
                         format: int32
                         minimum: 256
                         maximum: 2147483647
                       firstRulePriority:
                         type: integer
-                        description: >-
-                          First of the two consecutive priorities of the routing rules, from 1 to 32764. The rules must
-                          come after the rule for the local table. Defaults to 300.
+                        description: First of the two consecutive priorities of the routing rules, from 1 to 32764. The rules must come after the rule for the local table. Defaults to 300.
                         format: int32
                         minimum: 1
                         maximum: 32764
                   speakers:
                     type: string
-                    description: >-
-                      Whether the operator deploys speakers: "Enabled" (the default) or "Disabled". Without speakers,
-                      MetalLB only assigns addresses, and other software such as Calico must announce them.
-                    enum: [Enabled, Disabled]
+                    description: 'Whether the operator deploys speakers: "Enabled" (the default) or "Disabled". Without speakers, MetalLB only assigns addresses, and other software such as Calico must announce them.'
+                    enum:
+                    - Enabled
+                    - Disabled
                   speakerLabels:
                     type: object
-                    description: >-
-                      Additional labels for the speaker Pods. The labels "app" and "component" cannot be changed.
+                    description: Additional labels for the speaker Pods. The labels "app" and "component" cannot be changed.
                     nullable: true
                     additionalProperties:
                       type: string
                   controllerLabels:
                     type: object
-                    description: >-
-                      Additional labels for the controller Pods. The labels "app" and "component" cannot be changed.
+                    description: Additional labels for the controller Pods. The labels "app" and "component" cannot be changed.
                     nullable: true
                     additionalProperties:
                       type: string
                   exclusionLabelPolicy:
                     type: string
-                    description: >-
-                      How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which
-                      kubeadm and Talos add to control plane nodes. With "Honor" (the default), labeled nodes do not
-                      announce addresses. With "Ignore", the label has no effect. If the operator runs with
-                      IGNORE_EXCLUDE_LB=true, the default is "Ignore" instead.
-                    enum: [Honor, Ignore]
+                    description: How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor" (the default), labeled nodes do not announce addresses. With "Ignore", the label has no effect. If the operator runs with IGNORE_EXCLUDE_LB=true, the default is "Ignore" instead.
+                    enum:
+                    - Honor
+                    - Ignore
                   excludedInterfaces:
                     type: array
-                    description: >-
-                      Regular expressions for network interfaces on which speakers never announce in layer 2 mode, such
-                      as "^wg" or "^eth1$". An expression can match any part of the name. The list is added to the
-                      default list, which covers the loopback interface and the interfaces of containers and virtual
-                      machines. Changing the list restarts the speakers.
+                    description: Regular expressions for network interfaces on which speakers never announce in layer 2 mode, such as "^wg" or "^eth1$". An expression can match any part of the name. The list is added to the default list, which covers the loopback interface and the interfaces of containers and virtual machines. Changing the list restarts the speakers.
                     items:
                       type: string
                       minLength: 1
@@ -4438,21 +3988,21 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: >-
-                  The metadata.generation that the status describes, or -1 if the operator has not processed the
-                  resource yet. Helm and Flux wait until it equals the current generation.
+                description: The metadata.generation that the status describes, or -1 if the operator has not processed the resource yet. Helm and Flux wait until it equals the current generation.
               conditions:
                 type: array
-                description: >-
-                  Conditions of the installation: Available (all components are ready), Progressing (a rollout is in
-                  progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not
-                  degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot
-                  finish without your intervention), and PlatformSupported (the cluster meets MetalLB's requirements).
+                description: 'Conditions of the installation: Available (all components are ready), Progressing (a rollout is in progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot finish without your intervention), and PlatformSupported (the cluster meets MetalLB''s requirements).'
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -4461,14 +4011,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -4490,6 +4040,11 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: servicebgpstatuses.metallb.io
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: metallb.io
   names:
@@ -4517,9 +4072,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          ServiceBGPStatus lists the BGP peers to which one node advertises a Service. Speakers create it in MetalLB's
-          namespace. Do not edit this resource.
+        description: ServiceBGPStatus lists the BGP peers to which one node advertises a Service. Speakers create it in MetalLB's namespace. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -4564,6 +4117,11 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: servicel2statuses.metallb.io
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: metallb.io
   names:
@@ -4591,9 +4149,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          ServiceL2Status reports the node that announces a Service in layer 2 mode. Speakers create it in MetalLB's
-          namespace. Do not edit this resource.
+        description: ServiceL2Status reports the node that announces a Service in layer 2 mode. Speakers create it in MetalLB's namespace. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -4630,9 +4186,7 @@ spec:
                   message: Value is immutable
               interfaces:
                 type: array
-                description: >-
-                  Network interfaces that the Service is announced on. Omitted if the announcement is not limited to
-                  specific interfaces.
+                description: Network interfaces that the Service is announced on. Omitted if the announcement is not limited to specific interfaces.
                 items:
                   type: object
                   properties:
@@ -4648,7 +4202,10 @@ spec:
                     description: Addresses of the Service that another host on the network also uses.
                     items:
                       type: object
-                      required: [address, macAddress, announced]
+                      required:
+                      - address
+                      - macAddress
+                      - announced
                       properties:
                         address:
                           type: string
@@ -4661,15 +4218,14 @@ spec:
                           description: Network interface on which the conflicting host was detected.
                         announced:
                           type: boolean
-                          description: >-
-                            True if the node continues to announce the address despite the conflict. False if the
-                            conflict was detected before the address was first announced.
+                          description: True if the node continues to announce the address despite the conflict. False if the conflict was detected before the address was first announced.
                   previous:
                     type: object
-                    description: >-
-                      Most recent move of the Service to this node. Omitted if no other node announced the Service
-                      before.
-                    required: [node, moveTime, cause]
+                    description: Most recent move of the Service to this node. Omitted if no other node announced the Service before.
+                    required:
+                    - node
+                    - moveTime
+                    - cause
                     properties:
                       node:
                         type: string
@@ -4680,34 +4236,25 @@ spec:
                         format: date-time
                       cause:
                         type: string
-                        description: >-
-                          Reason for the move: Death (the previous node failed), Shutdown (its speaker shut down), Drain
-                          (it was drained), Configuration (the configuration, labels, interfaces, or endpoints changed,
-                          or a user rebalanced the addresses), or Start (this node's speaker started and took
-                          the address back).
+                        description: 'Reason for the move: Death (the previous node failed), Shutdown (its speaker shut down), Drain (it was drained), Configuration (the configuration, labels, interfaces, or endpoints changed, or a user rebalanced the addresses), or Start (this node''s speaker started and took the address back).'
                       maxDowntime:
                         type: string
-                        description: >-
-                          Upper bound on how long the Service went unannounced, as a duration such as 740ms. It is
-                          measured from the last contact with the previous node.
+                        description: Upper bound on how long the Service went unannounced, as a duration such as 740ms. It is measured from the last contact with the previous node.
                   addresses:
                     type: array
-                    description: >-
-                      Addresses of the Service that this node owns. Reported only if placement is "Balanced", and only
-                      for Services that have several addresses per IP family. If omitted, the node owns all addresses of
-                      the Service.
+                    description: Addresses of the Service that this node owns. Reported only if placement is "Balanced", and only for Services that have several addresses per IP family. If omitted, the node owns all addresses of the Service.
                     items:
                       type: object
-                      required: [address, term]
+                      required:
+                      - address
+                      - term
                       properties:
                         address:
                           type: string
                           description: IP address that this node owns.
                         term:
                           type: integer
-                          description: >-
-                            Counter that increases each time the address gets a new owner. If two nodes claim the same
-                            address, the node with the higher term owns it.
+                          description: Counter that increases each time the address gets a new owner. If two nodes claim the same address, the node with the higher term owns it.
                           format: int64
                   announced:
                     type: boolean
@@ -6770,6 +6317,27 @@ webhooks:
     - CREATE
     resources:
     - l2advertisements
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
+- name: communitydeletionwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta1-community
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - DELETE
+    resources:
+    - communities
     scope: '*'
   sideEffects: None
   timeoutSeconds: 3

@@ -34,7 +34,7 @@ configuration:
 # Additional environment variables for the operator, such as `METRICS_PORT`.
 environment: {}
 
-# NetworkPolicies for the MetalLB Pods. They do not affect other Pods in the namespace.
+# NetworkPolicies for the MetalLB Pods. By default, they do not affect other Pods in the namespace.
 networkpolicies:
   # Create NetworkPolicies for the MetalLB Pods.
   enabled: true

@@ -210,7 +210,7 @@ spec:
                     maximum: 254
                   gracefulRestartTime:
                     type: string
-                    description: How long the router keeps a node's routes while its speaker restarts, as a duration in whole seconds from 1s to 4095s. Defaults to 15s. The frr backend uses the longest time of all peers in a VRF. The frr-k8s backends ignore this field.
+                    description: How long the router keeps a node's routes while its speaker restarts, as a duration in whole seconds from 1s to 4095s. Defaults to 120s if enableGracefulRestart is true, and to 15s if that field is omitted. The frr backend uses the longest time of all peers in a VRF. The frr-k8s backends ignore this field.
                     maxLength: 32
                     x-kubernetes-validations:
                     - rule: duration(self) >= duration('1s') && duration(self) <= duration('4095s') && duration(self).getMilliseconds() % 1000 == 0

@@ -202,8 +202,9 @@ spec:
                     description: >-
                       How long the addresses of a deleted Service are kept for a new Service with the same namespace and
                       name, as a duration such as 30m or 24h. An explicit request from the same namespace ends the
-                      retention early, and so does a Service that finds no other free address. If omitted, addresses are
-                      released immediately.
+                      retention early, and so does a Service of that namespace that finds no other free address. If
+                      omitted, any Service can request a released address, but automatic assignment uses it last for 24
+                      hours.
                     maxLength: 32
                     x-kubernetes-validations:
                     - rule: >-

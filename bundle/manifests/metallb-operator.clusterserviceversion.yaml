@@ -828,7 +828,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.gracefulRestartTime
         displayName: Graceful Restart Time
-        description: How long the router keeps a node's routes while its speaker restarts, as a duration in whole seconds from 1s to 4095s. Defaults to 15s. The frr backend uses the longest time of all peers in a VRF. The frr-k8s backends ignore this field.
+        description: How long the router keeps a node's routes while its speaker restarts, as a duration in whole seconds from 1s to 4095s. Defaults to 120s if enableGracefulRestart is true, and to 15s if that field is omitted. The frr backend uses the longest time of all peers in a VRF. The frr-k8s backends ignore this field.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.connectionMode
@@ -1301,7 +1301,7 @@ spec:
         description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
       - path: extensions.retainFor
         displayName: Retain For
-        description: How long the addresses of a deleted Service are kept for a new Service with the same namespace and name, as a duration such as 30m or 24h. An explicit request from the same namespace ends the retention early, and so does a Service that finds no other free address. If omitted, addresses are released immediately.
+        description: How long the addresses of a deleted Service are kept for a new Service with the same namespace and name, as a duration such as 30m or 24h. An explicit request from the same namespace ends the retention early, and so does a Service of that namespace that finds no other free address. If omitted, any Service can request a released address, but automatic assignment uses it last for 24 hours.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.externalIPs
@@ -3174,6 +3174,27 @@ spec:
       - CREATE
       resources:
       - l2advertisements
+      scope: '*'
+  - generateName: communitydeletionwebhook.metallb.io
+    deploymentName: metallb-operator-webhook-server
+    containerPort: 443
+    targetPort: 9443
+    webhookPath: /validate-metallb-io-v1beta1-community
+    admissionReviewVersions:
+    - v1
+    sideEffects: None
+    type: ValidatingAdmissionWebhook
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    rules:
+    - apiGroups:
+      - metallb.io
+      apiVersions:
+      - v1beta1
+      operations:
+      - DELETE
+      resources:
+      - communities
       scope: '*'
   - generateName: cbgppeers.metallb.io
     deploymentName: metallb-operator-webhook-server

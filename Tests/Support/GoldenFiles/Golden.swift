@@ -1,4 +1,4 @@
-package import Foundation
+import Foundation
 package import Testing
 
 /// Compares text with the file `name` in the `Golden` directory next to the calling test.
