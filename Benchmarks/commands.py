@@ -11,7 +11,6 @@ import pathlib
 import re
 import resource
 import shlex
-import warnings
 
 import yaml
 
@@ -142,8 +141,7 @@ def main() -> None:
     parser.add_argument("--match", default="", help="run only the commands that match this regular expression")
     parser.add_argument("--timeout", type=float, default=60, help="seconds after which a command is stopped (default: 60)")
     arguments = parser.parse_args()
-    warnings.filterwarnings("ignore", "Unverified HTTPS request")
-    results = {command: [] for command in COMMANDS if re.search(arguments.match, command)}
+    results: dict[str, list[tuple[float, str]]] = {command: [] for command in COMMANDS if re.search(arguments.match, command)}
     for factor in (1, 10):
         with ControlPlane() as plane:
             create_cluster(plane, factor)
