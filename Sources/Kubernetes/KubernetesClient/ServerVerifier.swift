@@ -37,11 +37,12 @@ final class ServerVerifier: Sendable {
 
   /// How long a verified certificate is accepted without a new check, which takes milliseconds.
   private static let cacheLifetime = Duration.seconds(60)
+  private static let maximumIntermediates = 10
 
   private let probe: ConnectionProbe
   /// The trusted certificates, or `nil` if NIOSSL verifies the chain.
   private let trustStore: TrustStore?
-  /// The certificates that the server sends in addition to its own. They are not trusted.
+  /// The untrusted certificates that the servers at this address send in addition to their own, newest first.
   private let intermediates = Mutex<[NIOSSLCertificate]>([])
   private let lastVerified = Mutex<(leaf: NIOSSLCertificate, time: ContinuousClock.Instant)?>(nil)
 
@@ -95,17 +96,20 @@ final class ServerVerifier: Sendable {
     lastVerified.withLock { $0 = (leaf, now) }
   }
 
-  /// Sends a request with the client. AsyncHTTPClient exposes only the server's own certificate, so if that is not
-  /// enough to build a chain, this fetches the intermediate certificates and tries again. Nothing was sent at that point.
+  /// Sends a request with the client. AsyncHTTPClient exposes only the server's own certificate, so if that has no
+  /// valid chain, this fetches the current intermediate certificates and tries again. Nothing was sent at that point.
   func completingChain<Response>(_ send: () async throws -> Response) async throws
     -> Response
   {
     do {
       return try await send()
-    } catch let error as UntrustedServerError where error.lacksIssuer {
+    } catch let error as UntrustedServerError {
       guard case .certificates(let chain) = await probe.observe(within: nil), chain.count > 1
       else { throw error }
-      intermediates.withLock { $0 = Array(chain.dropFirst()) }
+      intermediates.withLock { known in
+        let all = chain.dropFirst() + known.filter { !chain.contains($0) }
+        known = Array(all.prefix(Self.maximumIntermediates))
+      }
       return try await send()
     }
   }

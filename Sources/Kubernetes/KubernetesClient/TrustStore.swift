@@ -23,8 +23,6 @@ extension TLSConfiguration {
 struct UntrustedServerError: PlainTextError {
   /// The text omits the current time, so that a status or an event does not change with every attempt.
   var plainDescription: String
-  /// Whether more intermediate certificates could complete the chain.
-  var lacksIssuer = false
 }
 
 /// The certificates that a client trusts. As in kubectl, each of them is a trust anchor, even if it is not self-signed.
@@ -91,6 +89,5 @@ extension UntrustedServerError {
     self.init(
       plainDescription:
         "\(owner) certificate \"\(error.certificate.subject.commonName)\" \(problem)".printable)
-    if case .unknownAuthority = error.reason { lacksIssuer = true }
   }
 }

@@ -20,7 +20,7 @@ import threading
 import pytest
 
 from diagnosis.test_kubectl_connection import CERTIFICATE, CERTIFICATES, PLUGIN, ProxyHandler, plugin, serve
-from harness.commands import run
+from harness.commands import Background, run
 
 # Before OpenSSL 3.4, only "openssl ca" can set the dates of a certificate.
 INVALID_CERTIFICATES = r"""
@@ -63,6 +63,10 @@ intermediate weak ca
 server_of weak -sha1
 dated old 2020 2021 "-cert ca.crt -keyfile ca.key" -addext basicConstraints=CA:TRUE
 server_of old
+dated stale 2020 2021 "-cert cluster.crt -keyfile cluster.key" -addext basicConstraints=CA:TRUE
+server_of stale
+openssl req -x509 -key stale.key -subj /CN=stale -CA cluster.crt -CAkey cluster.key | cat stale-server.crt - >renewed-server.crt
+cat stale.crt >>stale-server.crt
 new misnamed -CA cluster.crt -CAkey cluster.key -addext subjectAltName=DNS:elsewhere.test
 cat sibling.crt ca.crt >>sibling-server.crt
 cat other-ca.crt old.crt cluster.crt >mixed.crt
@@ -400,3 +404,16 @@ def test_error_names_the_cause(case, files):
         text = outputs[name].result()
         assert re.search(case.pattern(name), text), name
         assert name == "kubectl" or not re.search("s3cret|NIO|unknown error", text), name
+
+
+@pytest.mark.ci
+def test_a_running_component_accepts_a_renewed_intermediate_ca(files):
+    with serve("127.0.0.1", handler(tls("stale-server", reply("502 Bad", "request received"))), files=files) as (_, port):
+        entries = {"cluster": {"server": f"https://127.0.0.1:{port}", "certificate-authority": "cluster.crt"}}
+        entries["context"] = {"cluster": "main"}
+        config = {f"{kind}s": [{"name": "main", kind: entry}] for kind, entry in entries.items()}
+        (files / "config").write_text(json.dumps(config | {"current-context": "main"}))
+        with Background(CLIENTS["controller"], env={"KUBECONFIG": files / "config"}) as controller:
+            controller.wait_for_output("has expired")
+            (files / "renewed-server.crt").replace(files / "stale-server.crt")
+            controller.wait_for_output("request received", timeout=30)
