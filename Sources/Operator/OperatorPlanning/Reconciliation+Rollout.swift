@@ -44,8 +44,9 @@ extension Reconciliation {
       skipped.append(snapshot.key(Deployment.resource, ComponentName.controller))
       requeue(after: shortPollInterval)
     }
-    if await isCreationOfSCCDenied(in: rendered) {
+    if await !createSCC(from: rendered) {
       input.managesSCC = false
+      rollout.input = input
       rendered = try Workloads.render(input)
     }
 

@@ -19,17 +19,17 @@ extension Reconciliation {
     }
   }
 
-  /// Creates the rendered SCC if it is missing, and returns whether RBAC has denied that. Other errors are reported when
-  /// all objects are applied.
-  func isCreationOfSCCDenied(in rendered: [RenderedObject]) async -> Bool {
+  /// Creates the rendered SCC if it is missing. Other errors than a denial are reported when all objects are applied.
+  /// - Returns: `false` if RBAC has denied the creation.
+  func createSCC(from rendered: [RenderedObject]) async -> Bool {
     guard snapshot.objects[sccKey] == nil,
       let scc = rendered.first(where: { ObjectKey($0) == sccKey })
-    else { return false }
+    else { return true }
     do {
       try await apply(scc)
-      return false
+      return true
     } catch {
-      return error.asKubernetesError?.isRBACDenied == true
+      return error.asKubernetesError?.isRBACDenied != true
     }
   }
 }
