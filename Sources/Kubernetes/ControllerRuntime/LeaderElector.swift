@@ -165,6 +165,8 @@ package final class LeaderElector: ServiceLifecycle.Service {
     onRoleChange(.candidate)
     var isStandby = false
     while true {
+      // Wait 1 to 2.2 retry periods. The jitter spreads out candidates that start at the same time.
+      var delay = timing.retryPeriod * Double.random(in: 1...2.2)
       do {
         if try await tryAcquireOrRenew() {
           logger.info("became the leader", metadata: ["identity": "\(identity)"])
@@ -184,13 +186,13 @@ package final class LeaderElector: ServiceLifecycle.Service {
         return
       } catch let error as KubernetesError {
         logger.warning("cannot acquire the lease", metadata: ["error": "\(error)"])
+        delay = max(delay, error.retryDelay)
       }
       if !isStandby, let holder, holder != identity {
         isStandby = true
         onRoleChange(.standby)
       }
-      // Wait 1 to 2.2 retry periods. The jitter spreads out candidates that start at the same time.
-      try await time.sleep(for: timing.retryPeriod * Double.random(in: 1...2.2))
+      try await time.sleep(for: delay)
     }
   }
 

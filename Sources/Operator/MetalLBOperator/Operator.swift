@@ -104,7 +104,7 @@ package final class Operator: ServiceLifecycle.Service {
         return try await ClusterInfo.read(client, environment: options.environment)
       } catch let error where !(error is CancellationError) {
         failures += 1
-        let delay = backoff.delay(afterFailures: failures, using: &generator)
+        let delay = max(backoff.delay(afterFailures: failures, using: &generator), error.retryDelay)
         logger.warning(
           "cluster discovery failed; retrying",
           metadata: ["error": "\(error.plainText)", "retryIn": "\(delay)"])

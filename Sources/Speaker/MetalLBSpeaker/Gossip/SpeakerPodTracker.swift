@@ -92,6 +92,7 @@ final class SpeakerPodTracker: ServiceLifecycle.Service {
     try await informer.waitForSync()
     var failures = 0
     while true {
+      var retryDelay = Duration.zero
       if isWatching {
         state.withLock { ($0.polledPods, $0.isForbidden) = (nil, false) }
         initialSyncLatch.open()
@@ -102,11 +103,12 @@ final class SpeakerPodTracker: ServiceLifecycle.Service {
           publishPollResult(pods)
         } catch let error as KubernetesError {
           if error.isForbidden { publishPollResult(nil) } else { failures += 1 }
+          retryDelay = error.retryDelay
         }
       }
       var generator = SystemRandomNumberGenerator()
       let delay = backoff.delay(afterFailures: failures, using: &generator)
-      try await time.sleep(for: failures > 0 ? delay : pollInterval)
+      try await time.sleep(for: failures > 0 ? max(delay, retryDelay) : pollInterval)
     }
   }
 

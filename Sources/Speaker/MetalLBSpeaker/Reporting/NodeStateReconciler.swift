@@ -143,7 +143,7 @@ actor NodeStateReconciler: Reconciler {
       return
     } catch {
       // Retry soon, regardless of the key's backoff.
-      queue.add(.deadNodes, after: .seconds(2))
+      queue.add(.deadNodes, after: max(.seconds(2), error.retryDelay))
       throw error
     }
     logger.info("reported failed nodes", metadata: ["nodes": "\(nodes.joined(separator: ","))"])
