@@ -159,9 +159,9 @@ struct ExampleValidator: Sendable {
 
   /// Deletes the objects, except for namespaces, which are slow to delete and shared by all pages.
   private func delete(_ objects: Set<AppliedObject>) async throws {
-    // The webhook denies the deletion of a BFDProfile while a BGPPeer refers to it.
-    let profiles = objects.filter { $0.kind.kind == BFDProfile.resource.kind }
-    for object in Array(objects.subtracting(profiles)) + profiles
+    // The webhook denies the deletion of a BFDProfile or a Community while it is in use.
+    let last = objects.filter { [BFDProfile.resource.kind, "Community"].contains($0.kind.kind) }
+    for object in Array(objects.subtracting(last)) + last
     where object.kind.kind != Namespace.resource.kind {
       try await client.delete(
         object.kind, object.name, namespace: object.namespace,

@@ -144,6 +144,7 @@ import Testing
     "Controller/MetalLBController/FloatingIPs/HTTPFloatingIPClient.swift": "a floatingIPHook",
     "Kubernetes/KubernetesClient/ConnectionProbe.swift": "the API server by its Service",
     "Kubernetes/KubernetesClient/Transport.swift": "the API server by its Service",
+    "Kubernetes/KubernetesClient/VerifyingHTTPClient.swift": "the API server by its Service",
   ]
 
   @Test func `Every source file that opens connections is in the list of clients`() throws {
