@@ -225,6 +225,7 @@ def test_services_are_announced_without_any_optional_input(control_plane, fault)
     for kind in "BGPSessionState", "FRRConfiguration":
         expect(lambda: SECURED_ROUTER in str(api.list(kind)), f"a {kind} has the peer with a password")
     assert select.select([secured_router], [], [], 0)[0] == [], "a peer connected without its password"
-    expect(lambda: "default/web" in str(review_update(WEBHOOKS, POOL_CHANGE)), "the webhook warns about the Service")
+    warning = f"a Service would change its address from {ADDRESS}"
+    expect(lambda: warning in str(review_update(WEBHOOKS, POOL_CHANGE)), "the webhook warns about the Service")
     for item in POOL_CHANGE, *CONFIGURATION:
         expect(lambda: request_count(cluster.proxy, item) <= 5, f"updating a {item['kind']} takes at most five requests")
