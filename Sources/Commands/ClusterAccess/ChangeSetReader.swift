@@ -10,10 +10,14 @@ struct ChangeSetReader {
   private let scope: PlanScope
   private var changeSet: ChangeSet
   private var discovery: APIDiscovery
-  /// The objects of the modeled kinds, keyed by the path of their collection and then by name.
+  /// The listed objects, keyed by the path and the selector of their list, and then by name.
   private var collections: [String: [String: JSONValue]] = [:]
   /// The Namespaces that the objects so far would create.
   private var newNamespaces: Set<String> = []
+  /// The names of the other objects that they would create.
+  private var newNames: Set<String> = []
+  /// The names of the CRDs that they would change.
+  private var changedCRDs: Set<String> = []
 
   init(client: APIClient, scope: PlanScope) {
     self.client = client
@@ -61,10 +65,11 @@ struct ChangeSetReader {
 
   private mutating func add(_ target: PlanTarget) async throws {
     let coverage = scope.coverage(of: target)
-    guard coverage != .unrelated else { return changeSet.skip(target) }
+    // The role `metallb-tools-view` grants ConfigMaps only by name.
+    let isListed = coverage == .modeled && target.kind != ConfigMap.resource
     let stored: JSONValue?
     do {
-      stored = try await storedObject(of: target, isListed: coverage == .modeled)
+      stored = try await storedObject(of: target, isListed: isListed)
     } catch let error as KubernetesError where error.isRBACDenied && coverage != .modeled {
       return changeSet.addUnreadable(target)
     }
@@ -76,8 +81,17 @@ struct ChangeSetReader {
     }
     let request = ClientSideApply(manifest, kind: target.kind, stored: stored)
     let outcome = request.isEmpty ? nil : try await dryRun(request, target, isNew: stored == .none)
-    changeSet.add(target, stored: stored, request: request, dryRun: outcome)
-    if target.kind == Namespace.resource, stored == .none { newNamespaces.insert(target.name.name) }
+    try changeSet.add(target, stored: stored, request: request, dryRun: outcome)
+    let name = target.name.name
+    if stored != .none {
+      if target.kind.kind == "CustomResourceDefinition", !request.isEmpty {
+        changedCRDs.insert(name)
+      }
+    } else if target.kind == Namespace.resource {
+      newNamespaces.insert(name)
+    } else {
+      newNames.insert(name)
+    }
   }
 
   /// - Parameter isListed: Whether to read the whole collection, so that many objects need only one request.
@@ -85,10 +99,19 @@ struct ChangeSetReader {
     -> JSONValue?
   {
     let (kind, name) = (target.kind, target.name)
-    guard isListed else { return try await client.find(kind, name.name, namespace: name.namespace) }
-    let path = kind.path(namespace: name.namespace)
+    if !isListed {
+      do {
+        return try await client.find(kind, name.name, namespace: name.namespace)
+      } catch let error as KubernetesError where error.isRBACDenied {
+        // The role `metallb-tools-view` can only list some kinds.
+      }
+    }
+    let escaped = name.name.map { #"\,="#.contains($0) ? "\\\($0)" : "\($0)" }.joined()
+    let selector = isListed ? nil : "metadata.name=\(escaped)"
+    let path = "\(kind.path(namespace: name.namespace))?\(selector ?? "")"
     if collections[path] == nil {
-      let objects = try await client.list(kind, namespace: name.namespace).items
+      let options = ListOptions(fieldSelector: selector)
+      let objects = try await client.list(kind, namespace: name.namespace, options: options).items
       collections[path] = Dictionary(objects.map { ($0.namespacedName.name, $0) }) { $1 }
     }
     // The items in a list of a built-in kind do not state their type.
@@ -128,11 +151,29 @@ struct ChangeSetReader {
       }
       let message = error.summaryWithoutObject
       if error.serverMessage.isWebhookDenial(from: metalLBGroup) { return .denied(message) }
+      if let reason = reasonToIgnore(error, for: target) { return .unavailable(reason) }
       let isRejection =
         error.code.map((400..<500).contains) == true && !error.isTransient
         || error.serverMessage.reportsUnreachableWebhook
       return isRejection ? .rejected(message) : .failed(message)
     }
+  }
+
+  /// Returns why applying the whole input can succeed although the dry run of one of its objects has failed.
+  private func reasonToIgnore(_ error: KubernetesError, for target: PlanTarget) -> String? {
+    let message = error.summary
+    if message.contains("does not support dry run") { return "a webhook does not support dry runs" }
+    if changedCRDs.contains("\(target.kind.plural).\(target.kind.group)") {
+      return "the input changes the CRD"
+    }
+    // For example, a Pod needs its ServiceAccount and its PriorityClass, and a binding needs its role.
+    guard error.isForbidden || error.isNotFound, !message.contains("namespaces \"") else {
+      return nil
+    }
+    let isMissing = newNames.contains {
+      message.contains("\"\($0)\" not found") || message.contains("name \($0) was found")
+    }
+    return isMissing ? "an object that it refers to does not exist yet" : nil
   }
 }
 

@@ -1,3 +1,4 @@
+import ChangePlanning
 package import ClusterModel
 import ErrorText
 package import KubernetesAPI
@@ -108,7 +109,7 @@ extension ClusterReader {
       service.metadata.ownerReferences = []
       // Annotations can take up to 256 KB.
       service.metadata.annotations = service.metadata.annotations.filter {
-        ObjectMeta.isMeantForMetalLB($0.key)
+        ObjectMeta.isMeantForMetalLB($0.key) || Service.isProxySetting($0.key)
       }
       services.append(service)
     }

@@ -60,6 +60,18 @@ struct InputFile {
       throw ValidationError("\(name): \(error.plainText)")
     }
   }
+
+  /// The reason why kubectl cannot split the file into documents, although it is valid YAML.
+  var separatorProblem: String? {
+    let newline = UInt8(ascii: "\n")
+    for line in bytes.split(separator: newline) where line.starts(with: "---".utf8) {
+      let next = line.dropFirst(3).first { !" \t\r".utf8.contains($0) }
+      guard let next, next != UInt8(ascii: "#") else { continue }
+      let number = bytes[..<line.startIndex].count { $0 == newline } + 1
+      return "\(name): line \(number): kubectl rejects text after ---: move it to the next line"
+    }
+    return nil
+  }
 }
 
 /// Returns the Kubernetes objects in files, in directories and on standard input (`-`).

@@ -130,11 +130,14 @@ package struct PlanCommand: AsyncParsableCommand {
     if migrate { return try await showMigrationReport() }
     if let drain { return try await showDrainPlan(of: drain) }
     let report = try await cluster.exitingOnError {
-      let objects = try readObjects(filename)
+      let files = try InputFile.read(filename)
+      let objects = try files.flatMap { try $0.documents() }
       let deletions = deletionWords.compactMap { DeletionArgument($0) }
       guard !objects.isEmpty || !deletions.isEmpty else { throw ConfigurationChangeError.noObjects }
-      return try await cluster.makeInspector(commandName: "plan")
+      var report = try await cluster.makeInspector(commandName: "plan")
         .plan(applying: objects, deleting: deletions)
+      report.problems += files.compactMap(\.separatorProblem)
+      return report
     }
     let text = report.text(.standardOutput(), isWide: output == .wide)
     print(try output.render(text: text, json: report.json), terminator: "")

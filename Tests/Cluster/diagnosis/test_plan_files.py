@@ -6,13 +6,17 @@ import pytest
 import yaml
 
 from harness import NAMESPACE
-from harness.api import LOAD_BALANCER_SPEC, metallb_object, new_object
+from harness.api import LOAD_BALANCER_SPEC, metallb_object, new_object, schemaless_crd
 from harness.commands import attempt, run
+from harness.installation import operator_manifest
 from harness.installers import workload
 
 pytestmark = [pytest.mark.ci, pytest.mark.usefixtures("cluster")]
 DNS = [{"name": "tcp", "port": 53, "protocol": "TCP"}, {"name": "udp", "port": 53, "protocol": "UDP"}]
 LABELS = {"app": "web"}
+STATIC = {"name": "a", "port": 80, "nodePort": 30080}
+RBAC = "rbac.authorization.k8s.io/v1"
+LEGACY = "address-pools: [{name: old, protocol: layer2, addresses: [10.8.0.0/28]}]"
 
 
 def pool(name="gold", **spec):
@@ -20,9 +24,37 @@ def pool(name="gold", **spec):
 
 
 def service(name="web", namespace="shop", address=None, **spec):
-    annotations = {"metallb.io/loadBalancerIPs": address} if address else None
+    annotations = {"service.cilium.io/affinity": "local"} | ({"metallb.io/loadBalancerIPs": address} if address else {})
     spec = LOAD_BALANCER_SPEC | {"selector": LABELS, "ports": DNS} | spec
     return new_object("v1", "Service", name, namespace, annotations=annotations, spec=spec)
+
+
+def static(port=None, **spec):
+    """Returns a Service without a selector."""
+    item = service("static", **({"ports": [STATIC | (port or {})], "externalIPs": ["203.0.113.99"]} | spec))
+    del item["spec"]["selector"]
+    return item
+
+
+def marked(section, key):
+    item = service()
+    item["metadata"].setdefault(section, {})[key] = "other"
+    return item
+
+
+def account(*pull_secrets):
+    return new_object("v1", "ServiceAccount", "web", "shop", imagePullSecrets=[{"name": name} for name in pull_secrets])
+
+
+def widget(**spec):
+    return new_object("example.org/v1", "Widget", "a", "shop", spec=spec)
+
+
+def widget_crd(*fields):
+    definition = schemaless_crd("example.org/v1", "Widget")
+    spec = {"type": "object", "properties": {field: {"type": "integer"} for field in fields}}
+    definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"] = {"type": "object", "properties": {"spec": spec}}
+    return definition
 
 
 def backend(image="web:1", **spec):
@@ -60,26 +92,37 @@ INSTALLED = [
     config_map("metallb-excludel2", list="a"),
     speaker(),
     service(),
+    static(),
     backend(),
+    account("a"),
+    widget_crd("size"),
 ]
+
+
+def shipped(*kinds):
+    return [item for item in yaml.load_all(operator_manifest(), yaml.CSafeLoader) if item["kind"] in kinds]
 
 
 @pytest.fixture(scope="module")
 def installed(shared_control_plane):
-    """The objects of INSTALLED, with a field that `kubectl patch` has set, and a user who may only read."""
+    """The objects of INSTALLED, with a field that `kubectl patch` has set, and two users who may only read."""
     plane = shared_control_plane
     plane.install_crds()
     plane.define("helm.toolkit.fluxcd.io/v2", "HelmRelease")
+    plane.define("policy.networking.k8s.io/v1alpha1", "AdminNetworkPolicy", "Cluster")
     plane.create_node("node", "192.0.2.100")
     plane.create_pod("speaker-1", "node", "192.0.2.100")
     kubectl = f"kubectl --kubeconfig {plane.kubeconfig} --cache-dir {plane.directory}/cache"
     run(f"{kubectl} apply -f -", input=yaml.safe_dump_all(INSTALLED))
-    plane.api.patch("Service", "web", "shop", status={"loadBalancer": {"ingress": [{"ip": "192.0.2.3"}]}})
+    for name, address in ("web", "192.0.2.3"), ("static", "192.0.2.4"):
+        plane.api.patch("Service", name, "shop", status={"loadBalancer": {"ingress": [{"ip": address}]}})
     plane.api.patch("IPAddressPool", "gold", spec={"serviceAllocation": {"namespaces": ["shop", "new"]}})
     plane.api.apply(pool("flux", addresses=["198.51.100.0/28"], autoAssign=False))
     rules = [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list"]}]
-    plane.api.apply(new_object("rbac.authorization.k8s.io/v1", "ClusterRole", "read", rules=rules))
+    plane.api.apply(new_object(RBAC, "ClusterRole", "read", rules=rules))
     run(f"{kubectl} create clusterrolebinding read --clusterrole=read --user=reader")
+    plane.api.apply(*shipped("ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding", "ServiceAccount"))
+    run(f"{kubectl} create clusterrolebinding view --clusterrole=metallb-tools-view --user=viewer")
 
 
 @pytest.fixture
@@ -102,6 +145,14 @@ FORECASTS = [
     case("pinned elsewhere", [service(address="192.0.2.9")], 2, "192.0.2.9"),
     case("no load balancer", [service(type="ClusterIP", allocateLoadBalancerNodePorts=None)], 2, "Loses"),
     case("removed ports", [service(ports=[{"name": "web", "port": 80}])], 1, "spec.ports"),
+    case("other proxy", [marked("labels", "service.kubernetes.io/service-proxy-name")], 1, "service-proxy-name"),
+    case("proxy setting", [marked("annotations", "service.cilium.io/node")], 1, "service.cilium.io/node"),
+    case("headless label", [marked("labels", "service.kubernetes.io/headless")], 1, "kubernetes.io/headless"),
+    case("internal policy", [service(internalTrafficPolicy="Local")], 1, "spec.internalTrafficPolicy"),
+    case("external IPs", [static(externalIPs=["203.0.113.98"])], 1, "spec.externalIPs"),
+    case("node ports", [static({"nodePort": 30081})], 1, "spec.ports"),
+    case("port name", [static({"name": "b"})], 1, "spec.ports"),
+    case("harmless annotation", [marked("annotations", "example.org/owner")], 0, "No Service addresses would change"),
     case("new service", [service("more")], 0, "Gains"),
     case("patched field", [service("more", "default")], 2, "would get no address"),
     case("changed pool keeps patched field", [pool(avoidBuggyIPs=True), service("more", "default")], 2, "would get no address"),
@@ -128,6 +179,10 @@ REJECTIONS = [
     case("misspelled group", [pool() | {"apiVersion": "metalb.io/v1beta1"}], 2, "has no kind IPAddressPool"),
     case("no kind", [{"apiVersion": "v1", "metadata": {"name": "a"}}], 2, "kind is missing"),
     case("missing namespace", [service("more", "new")], 2, "not found"),
+    case("invalid unrelated object", [config_map("settings", "shop") | {"date": {}}], 2, 'unknown field "date"'),
+    case("invalid unrelated patch", [account("a") | {"secret": []}], 2, 'unknown field "secret"'),
+    case("unrelated object without its namespace", [config_map("new", "shop"), config_map("a", "new")], 2, "not found"),
+    case("field that the CRD lacks", [widget_crd("size"), widget(weight=1)], 2, "spec.weight"),
 ]
 OTHER_KINDS = [
     case(
@@ -136,6 +191,19 @@ OTHER_KINDS = [
         0,
         "ConfigMap shop/settings and Deployment shop/web",
     ),
+    case("unrelated patch", [account("b")], 0, "ServiceAccount shop/web"),
+    case("unrelated in a new namespace", [new_object("v1", "Namespace", "new"), config_map("a", "new")], 0, "ConfigMap new/a"),
+    case("field that the file adds to the CRD", [widget_crd("size", "weight"), widget(weight=1)], 0, "not checked Widget"),
+    case(
+        "reference to a new object",
+        [
+            new_object("scheduling.k8s.io/v1", "PriorityClass", "urgent", value=1),
+            new_object("v1", "Pod", "a", "default", spec=backend()["spec"]["template"]["spec"] | {"priorityClassName": "urgent"}),
+        ],
+        0,
+        "not checked Pod",
+    ),
+    case("policy", [new_object("policy.networking.k8s.io/v1alpha1", "AdminNetworkPolicy", "a")], 1, "creating AdminNetwork"),
     case("no replicas", [backend(replicas=0)], 1, "may lose the Pods"),
     case("gossip key", [secret("memberlist", secretkey="new")], 1, "changing Secret"),
     case("excluded interfaces", [config_map("metallb-excludel2", list="b")], 1, "changing ConfigMap"),
@@ -158,6 +226,30 @@ def test_a_user_who_may_not_write_gets_the_same_forecast(items, status, text):
     actual, output = plan(items, "--as", "reader")
     assert actual == status and text in output, output
     assert ("the API server has not checked" in output) == (items is not INSTALLED)
+
+
+@pytest.mark.parametrize(
+    ("items", "status", "text"),
+    [
+        case("legacy", [config_map("config", config=LEGACY)], 0, "No Service addresses would change"),
+        case("listed kinds", shipped("ClusterRole", "RoleBinding", "ServiceAccount"), 0, "No Service addresses would change"),
+        case("changed role", [item | {"rules": []} for item in shipped("Role")], 1, "changing Role"),
+        case("unreadable", [secret("pull", token="a")], 0, "not checked Secret"),
+        case("unknown field", [pool(autoAsign=False)], 2, "spec.autoAsign: unknown field"),
+        case("unknown field of an old version", [peer(vrfs=[]) | {"apiVersion": "metallb.io/v1beta1"}], 2, "spec.vrfs"),
+    ],
+)
+def test_the_shipped_role_is_enough_to_plan(items, status, text):
+    actual, output = plan(items, "--as", "viewer")
+    assert actual == status and text in output, output
+
+
+@pytest.mark.parametrize(("separator", "status"), [("---\n", 0), ("--- # next\r\n", 0), ("--- ", 2)])
+def test_plan_accepts_flow_style_only_if_kubectl_does(separator, status):
+    text = separator.join(yaml.safe_dump(item, default_flow_style=True) for item in (pool(), service()))
+    assert (attempt("kubectl apply --dry-run=server -f -", input=text).returncode == 0) == (status == 0)
+    result = attempt("metallb plan -f -", input=text)
+    assert result.returncode == status and ("after ---" in result.stdout) == (status == 2), result
 
 
 @pytest.mark.parametrize(

@@ -27,6 +27,7 @@ FILES = 80
 ADDRESS = "198.18.32.0"
 GOLD = [{"matchLabels": {"tier": "gold"}}]
 PINNED = "metallb.io/loadBalancerIPs"
+PROXY_NAME = "service.kubernetes.io/service-proxy-name"
 BASE = {
     "IPAddressPool": metallb_object("IPAddressPool", "pool", addresses=[POOL]),
     "L2Advertisement": metallb_object("L2Advertisement", "pool"),
@@ -57,6 +58,7 @@ FIELDS = [
     ("L2Advertisement", "spec", "serviceSelectors", []),
     ("L2Advertisement", "metadata", "labels", {"not a label": "a"}),
     ("Service", "metadata", "labels", {"tier": "silver"}),
+    ("Service", "metadata", "labels", {PROXY_NAME: "other"}),
     ("Service", "metadata", "annotations", {PINNED: ADDRESS}),
     ("Service", "metadata", "annotations", {PINNED: "203.0.113.7"}),
     ("Service", "spec", "ports", [{"name": "a", "port": 80}, {"name": "b", "port": 443}]),
@@ -66,8 +68,9 @@ FIELDS = [
 ]
 FORMATS = [
     yaml.safe_dump_all,
-    # kubectl reads a file that starts with a brace as JSON, and rejects text on the line of a separator.
-    lambda items: "".join("---\r\n" + yaml.safe_dump(item, default_flow_style=True, line_break="\r\n") for item in items),
+    lambda items: "---\r\n".join(yaml.safe_dump(item, default_flow_style=True, line_break="\r\n") for item in items),
+    # Every document but the first starts on the line of its separator, which kubectl rejects.
+    lambda items: yaml.safe_dump_all(items, default_flow_style=True),
     lambda items: json.dumps({"apiVersion": "v1", "kind": "List", "items": items}),
 ]
 
@@ -94,6 +97,7 @@ def is_served(stored):
         "pool" in (names or []) or (selects(selectors, pool) if selectors else not names),
         selects(advertisement["spec"].get("serviceSelectors"), service),
         service["metadata"].get("annotations", {}).get(PINNED, ADDRESS) == ADDRESS,
+        PROXY_NAME not in service["metadata"].get("labels", {}),
         80 in [port["port"] for port in service["spec"]["ports"]],
         service["spec"]["selector"] == {"app": "web"},
     ]
@@ -158,4 +162,6 @@ def test_an_applied_installation_is_no_change(control_plane, options):
     run(["kubectl", "apply", *options, "-f", "-"], input=manifest)
     control_plane.api.wait_for_crds()
     run("kubectl diff -f -", input=manifest)
-    assert "No Service addresses would change" in run("metallb plan -f -", input=manifest)
+    run("kubectl create clusterrolebinding viewer --clusterrole=metallb-tools-view --user=viewer")
+    for user in [], ["--as=viewer"]:
+        assert "No Service addresses would change" in run(["metallb", "plan", "-f", "-", *user], input=manifest)

@@ -57,7 +57,10 @@ struct PlanInputTests {
 
   @Test(arguments: [
     ("metallb.io BGPPeer /a", PlanScope.Coverage.modeled), (" Service /a", .modeled),
-    ("crd.projectcalico.org BGPPeer /a", .unrelated),
+    ("crd.projectcalico.org BGPPeer /a", .notModeled),
+    ("cilium.io CiliumLoadBalancerIPPool /a", .notModeled),
+    ("policy.networking.k8s.io AdminNetworkPolicy /a", .notModeled),
+    ("example.org FQDNNetworkPolicy /a", .notModeled), ("example.org Widget /a", .unrelated),
     ("frrk8s.metallb.io FRRConfiguration other/a", .notModeled),
     ("apps Deployment /app", .backend), ("apps Deployment other/app", .unrelated),
     ("apps DaemonSet kube-system/kube-proxy", .notModeled),

@@ -31,6 +31,7 @@ package struct ChangeSet: Sendable {
   private var unchecked: [(object: String, reason: String)] = []
   private var keptFields: [String] = []
   private var manifests: [String: (manifest: JSONValue?, isChanged: Bool)] = [:]
+  private var knownFields: [String: KnownFields] = [:]
   private let scope: PlanScope
 
   package init(scope: PlanScope) { self.scope = scope }
@@ -62,14 +63,18 @@ package struct ChangeSet: Sendable {
     rejections.append("\(object) would be rejected: \(reason)")
   }
 
-  package mutating func skip(_ target: PlanTarget) { skipped.append("\(target)") }
+  private mutating func skip(_ target: PlanTarget) { skipped.append("\(target)") }
 
   /// Records an object whose stored version the user may not read.
   package mutating func addUnreadable(_ target: PlanTarget) {
     switch scope.coverage(of: target) {
     case .password: changedSecrets.insert(target.name.name)
     case .backend: addChange(of: target, from: .none, to: target.manifest)
-    case .modeled, .notModeled, .unrelated:
+    case .unrelated:
+      skip(target)
+      guard target.manifest != .none else { return }
+      unchecked.append(("\(target)", "a dry run needs permission to read the object"))
+    case .modeled, .notModeled:
       unverified.append(ReadFailureReason.forbidden.message("\(target)"))
     }
   }
@@ -82,22 +87,35 @@ package struct ChangeSet: Sendable {
   /// - Parameter dryRun: The outcome of the request, or nil if it is empty.
   package mutating func add(
     _ target: PlanTarget, stored: JSONValue?, request: ClientSideApply, dryRun: DryRun?
-  ) {
-    if scope.coverage(of: target) == .modeled {
+  ) throws {
+    let coverage = scope.coverage(of: target)
+    if coverage == .modeled {
       keptFields += request.fieldsKeptFromServerSideApply.map { "\($0) of \(target)" }
     }
-    guard let dryRun else { return recordOccurrence(of: target, isChanged: false) }
+    guard let dryRun else {
+      return coverage == .unrelated ? skip(target) : recordOccurrence(of: target, isChanged: false)
+    }
     var result = request.estimatedResult
     switch dryRun {
     case .accepted(let object): result = object
     case .rejected(let reason): return reject("\(target)", reason: reason)
     case .denied(let reason): denials.append("\(target) would be denied: \(reason)")
-    case .unavailable(let reason): unchecked.append(("\(target)", reason))
+    case .unavailable(let reason):
+      if let problem = try fieldProblem(of: target) { return reject("\(target)", reason: problem) }
+      unchecked.append(("\(target)", reason))
     case .failed(let reason): unverified.append("the dry run of \(target) failed: \(reason)")
     }
+    guard coverage != .unrelated else { return skip(target) }
     let isChanged = request.changes(to: result)
     recordOccurrence(of: target, isChanged: isChanged)
     if isChanged { addChange(of: target, from: stored, to: result) }
+  }
+
+  private mutating func fieldProblem(of target: PlanTarget) throws -> String? {
+    let key = "\(target.kind.plural).\(target.kind.group)"
+    let fields = try knownFields[key] ?? KnownFields(of: target.kind)
+    knownFields[key] = fields
+    return target.manifest.flatMap(fields.problem)
   }
 
   /// Detects an object that the input changes twice. Each dry run starts from the stored object, so none has the result.

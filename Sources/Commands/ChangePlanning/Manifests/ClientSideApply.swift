@@ -22,7 +22,7 @@ package struct ClientSideApply: Sendable {
     self.manifest = Self.normalized(manifest)
     self.stored = stored
     // In the other groups that a plan looks at, both formats have the same effect.
-    isStrategic = ["", "apps", "admissionregistration.k8s.io"].contains(kind.group)
+    isStrategic = ["", "apps", "batch", "admissionregistration.k8s.io"].contains(kind.group)
     guard let stored else { return }
     let text = stored[path: Self.annotationPath]?.stringValue
     let last = text.flatMap { try? JSONValue(parsing: $0) }.map(Self.normalized)
@@ -103,6 +103,7 @@ package struct ClientSideApply: Sendable {
     return switch field {
     case "ports" where kind == "Service": "port"
     case "ports" where parent == "containers" || parent == "initContainers": "containerPort"
+    case "imagePullSecrets" where kind == "ServiceAccount": nil
     case "containers", "initContainers", "env", "volumes", "imagePullSecrets", "secrets",
       "webhooks":
       "name"

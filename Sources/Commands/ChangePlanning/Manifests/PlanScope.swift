@@ -43,11 +43,17 @@ package struct PlanScope: Sendable {
   ]
   /// The kinds that configure the nodes or their network, occupy addresses, or make a controller write Services.
   private static let clusterKinds: Set = [
-    "/Node", "networking.k8s.io/ServiceCIDR", "k8s.ovn.org/EgressIP", "k8s.ovn.org/EgressService",
-    "nmstate.io/NodeNetworkConfigurationPolicy", "operator.openshift.io/Network",
+    "/Node", "networking.k8s.io/ServiceCIDR", "operator.openshift.io/Network",
     "config.openshift.io/Network", "operator.openshift.io/IngressController",
     "gateway.networking.k8s.io/Gateway", "kustomize.toolkit.fluxcd.io/Kustomization",
     "argoproj.io/ApplicationSet",
+  ]
+  /// The API groups, with their subgroups, in which other projects configure networks, routes and traffic policies.
+  private static let networkGroups = [
+    "policy.networking.k8s.io", "cilium.io", "isovalent.com", "projectcalico.org", "tigera.io",
+    "antrea.io", "ovn.org", "kubeovn.io", "cni.cncf.io", "nmstate.io", "network.openshift.io",
+    "ingressnodefirewall.openshift.io", "networking.k8s.aws", "vpcresources.k8s.aws", "purelb.io",
+    "network.kubesphere.io", "security.istio.io", "policy.linkerd.io",
   ]
 
   private let cluster: ClusterSnapshot
@@ -108,6 +114,7 @@ package struct PlanScope: Sendable {
     let header: JSONValue = ["apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind)]
     let isRelated =
       kind.isMetalLBKind || Self.clusterKinds.contains(key) || header.declaresHelmRelease
+      || Self.configuresNetwork(kind)
       || Self.installationKinds.contains(key) && isInstalledHere
       || Self.sharedKinds.contains(key) && Self.mentionsInstallation(name)
       || services.contains { Self.mayChangeEndpoints(of: $0, key, target) }
@@ -153,6 +160,11 @@ package struct PlanScope: Sendable {
     return isInstalledHere && mayBeRead || isProxy ? .notModeled : .unrelated
   }
 
+  private static func configuresNetwork(_ kind: ResourceKind) -> Bool {
+    networkGroups.contains(where: kind.belongs) || kind.kind.contains("BGP")
+      || kind.kind.hasSuffix("NetworkPolicy") && kind.group != "networking.k8s.io"
+  }
+
   private static func mentionsInstallation(_ name: String) -> Bool {
     name.contains("metallb") || name.contains("frr-")
   }
@@ -172,5 +184,8 @@ package struct PlanScope: Sendable {
 
 extension ResourceKind {
   /// Whether the kind belongs to MetalLB or to frr-k8s.
-  fileprivate var isMetalLBKind: Bool { ".\(group)".hasSuffix(".\(metalLBGroup)") }
+  fileprivate var isMetalLBKind: Bool { belongs(to: metalLBGroup) }
+
+  /// Returns whether the kind is in an API group or in one of its subgroups.
+  fileprivate func belongs(to parent: String) -> Bool { ".\(group)".hasSuffix(".\(parent)") }
 }
