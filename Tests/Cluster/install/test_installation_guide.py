@@ -138,7 +138,7 @@ def test_the_documented_commands_verify_install_migrate_and_remove_a_release(lab
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(run_section, STAGES["inspect"]))
     assert "web" in run("tar -xOf must-gather.local.*/*/metallb.tar --wildcards '*/services.json'", cwd=checkout)
-    assert '"kind": "IPAddressPool"' in (checkout / "metallb-backup.json").read_text()
+    assert '"kind":"IPAddressPool"' in (checkout / "metallb-backup.yaml").read_text()
 
     follow("migrate")
     wait_for_service()

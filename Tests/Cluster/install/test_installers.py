@@ -164,6 +164,12 @@ def test_guide_restores_edited_and_deleted_resources_from_a_backup(api, tmp_path
     def specs():
         return {key: item.get("spec") for key, item in objects(api, kinds).items()}
 
+    def preview():
+        result = attempt(
+            "metallb plan -f metallb-backup.yaml --request-timeout 1m 2>&1", cwd=tmp_path, env={"METALLB_NAMESPACE": NAMESPACE}
+        )
+        return result.returncode, result.stdout
+
     run(f"kubectl apply --server-side -f {CHART}/crds")
     api.wait_for_crds()
     api.apply(*CONFIGURATION)
@@ -176,8 +182,14 @@ def test_guide_restores_edited_and_deleted_resources_from_a_backup(api, tmp_path
         run(guide.commands("docs/installation/upgrade.md", "Before you begin"), cwd=tmp_path)
 
     api.patch("IPAddressPool", "pool", spec=EDITED_POOL["spec"])
+    with api.applied(SERVICE):
+        api.patch("Service", "web", status={"loadBalancer": {"ingress": [{"ip": "192.0.2.20"}]}})
+        status, output = preview()
+        assert status == 2 and "192.0.2.20" in output, output
     run(restore, cwd=tmp_path)
     assert specs() == before
+    status, output = preview()
+    assert status == 0, output
 
     for kind in kinds:
         api.delete(kind)
