@@ -168,9 +168,8 @@ package struct Inspector: Sendable {
     }
     cluster.groupSharedAddresses(of: loadBalancers ?? [])
     if let loadBalancers, cluster.usesLocalSharing(service) {
-      try await reader.rankSharedAddresses(
-        of: loadBalancers.filter { $0.ingressIPs.contains(where: service.ingressIPs.contains) },
-        in: &cluster)
+      let sharers = loadBalancers.filter { cluster.sharesElection(service, with: $0) }
+      try await reader.rankSharedAddresses(of: sharers, in: &cluster)
     }
     var objects = try await reader.objects(of: service, in: cluster)
     objects.otherServices = loadBalancers

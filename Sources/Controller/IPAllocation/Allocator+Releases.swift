@@ -13,6 +13,8 @@ package struct Release: Sendable, Hashable {
   package var addresses: [IPAddress]
   /// The time of the release, measured from the Unix epoch.
   package var time: Duration
+  /// Whether the Service gets the addresses back without a request, even if their pool sets `autoAssign: false`.
+  var overridesAutoAssign: Bool
 }
 
 extension Allocator {
@@ -21,8 +23,12 @@ extension Allocator {
 
   /// Records that a Service has given up addresses. Ignores those that it still holds, and those that another Service
   /// holds exclusively.
+  ///
+  /// - Parameter overridesAutoAssign: Whether the Service gets the addresses back even from a pool with
+  ///   `autoAssign: false`. A Service that had requested them must not, because its owner may have removed the request.
   package mutating func recordRelease(
-    of addresses: [IPAddress], by service: ServiceKey, at time: Duration
+    of addresses: [IPAddress], by service: ServiceKey, at time: Duration,
+    overridesAutoAssign: Bool
   ) {
     let later = releases[service, default: []].filter { $0.time > time }.flatMap(\.addresses)
     let released = addresses.filter { address in
@@ -32,11 +38,12 @@ extension Allocator {
     guard !released.isEmpty else { return }
     forgetRelease(of: released, by: service)
     var all = releases[service] ?? []
-    all.insert(Release(addresses: released, time: time), at: all.count { $0.time > time })
+    let release = Release(addresses: released, time: time, overridesAutoAssign: overridesAutoAssign)
+    all.insert(release, at: all.count { $0.time > time })
     releases[service] = all
     latestReleaseTime = max(latestReleaseTime, time)
     for address in released {
-      formerHolders.insert(service, at: address)
+      formerHolders.insert(service, at: address, releasedAt: time)
       updateReleaseTime(of: address)
     }
     forgetRelease(of: all.dropFirst(Self.maximumReleaseCount).flatMap(\.addresses), by: service)
@@ -95,23 +102,25 @@ extension Allocator {
   mutating func forgetReleases(of addresses: [IPAddress], takenBy service: ServiceKey) {
     guard !releases.isEmpty else { return }
     for address in addresses
-    where !formerHolders[address].contains(service) && services(on: address).isEmpty {
+    where !formerHolders.contains(service, at: address) && services(on: address).isEmpty {
       for holder in formerHolders[address] { forgetRelease(of: [address], by: holder) }
     }
   }
 
-  /// Returns when an address was last released.
-  func releaseTime(of address: IPAddress) -> Duration? {
-    guard !releases.isEmpty else { return nil }
-    return formerHolders[address].compactMap { service in
-      releases[service]?.first { $0.addresses.contains(address) }?.time
-    }.max()
+  /// Returns whether the Service may return to an address whose pool sets `autoAssign: false`.
+  func overridesAutoAssign(at address: IPAddress, for service: ServiceKey) -> Bool {
+    releases[service]?.contains { $0.overridesAutoAssign && $0.addresses.contains(address) } == true
+  }
+
+  /// Returns whether the address is held by Services with a sharing key, and none of them is in the namespace.
+  package func isShareable(_ address: IPAddress, onlyOutside namespace: String) -> Bool {
+    holders.isShareable(address) && holders.allSharers(of: address) { $0.namespace != namespace }
   }
 
   /// Moves a free address to its place in the order of allocation.
   mutating func updateReleaseTime(of address: IPAddress) {
     guard let slot = table.slot(of: address), table.isFree(slot) else { return }
     table.markUsed(slot)
-    table.markFree(slot, releasedAt: releaseTime(of: address))
+    table.markFree(slot, releasedAt: formerHolders.releaseTime(of: address))
   }
 }

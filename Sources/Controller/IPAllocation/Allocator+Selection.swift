@@ -115,8 +115,10 @@ extension Allocator {
       let placement = try? placement(of: [address], inPoolsOf: request),
       (try? checkCanHold(request, at: placement)) != nil
     else { return nil }
-    let isAutomatic =
-      table.pool(table.pool(of: placement.first)).autoAssign && !table.isReserved(placement.first)
+    let allowsAutoAssign =
+      table.pool(table.pool(of: placement.first)).autoAssign
+      || overridesAutoAssign(at: address, for: request.service)
+    let isAutomatic = allowsAutoAssign && !table.isReserved(placement.first)
     return isAutomatic || request.requestedPool != nil ? placement.first : nil
   }
 
@@ -247,8 +249,9 @@ extension Allocator {
   /// Returns the address of a pool that automatic allocation uses next. That is the first of:
   ///
   /// 1. An address that the Service has released.
-  /// 2. The lowest address that is unused, or that the Service can share within its namespace. Unless only BGP announces
-  ///    the pool, all sharers must list the same address first, so that upstream's speakers elect one node for them.
+  /// 2. The lowest address that is unused, or that the Service can share and whose current and former holders are all in
+  ///    its namespace. Unless only BGP announces the pool, all sharers must list the same address first, so that
+  ///    upstream's speakers elect one node for them.
   /// 3. The address that another Service released first.
   /// 4. Any address that the Service can share.
   ///
@@ -277,6 +280,7 @@ extension Allocator {
     let hasElection = table.pool(pool).advertising != .bgpOnly
     let harmless = shareableSlot { address in
       holders.allSharers(of: address) { $0.namespace == request.service.namespace }
+        && !formerHolders.containsNamespace(otherThan: request.service.namespace, at: address)
         && (!hasElection || isListedFirst(first ?? address, bySharersOf: address))
     }
     if let harmless { return min(harmless, unused ?? harmless) }

@@ -42,7 +42,7 @@ package struct Allocator: Sendable {
   /// The addresses that each Service has given up, the most recent first.
   package internal(set) var releases: [ServiceKey: [Release]] = [:]
   /// An index of ``releases``.
-  var formerHolders = AddressIndex()
+  var formerHolders = FormerHolders()
   /// The time of the most recent release.
   package internal(set) var latestReleaseTime = Duration.zero
   /// The released addresses that other Services cannot get.
@@ -364,7 +364,7 @@ package struct Allocator: Sendable {
       !table.avoids(address, pool: table.pool(of: slot)), !table.isFree(slot),
       services(on: address).isEmpty
     else { return }
-    table.markFree(slot, releasedAt: releaseTime(of: address))
+    table.markFree(slot, releasedAt: formerHolders.releaseTime(of: address))
     availabilityGeneration += 1
   }
 
@@ -425,7 +425,7 @@ extension Allocator {
       if holders.remove(service, claim, from: address, at: slot, pool: pool),
         !isExcluded(address)
       {
-        table.markFree(slot, releasedAt: releaseTime(of: address))
+        table.markFree(slot, releasedAt: formerHolders.releaseTime(of: address))
       }
     }
     return claim

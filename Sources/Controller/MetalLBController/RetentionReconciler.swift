@@ -10,7 +10,8 @@ import Timekeeping
 /// Keeps the `RetainedAddresses` ConfigMap in sync with the allocator, and expires its entries.
 ///
 /// An administrator releases addresses by removing their entry, and restores a backup by adding entries. The ConfigMap is
-/// not written before it has been read. A new Service causes a write only if its pool sets `retainFor`.
+/// not written before it has been read. A new Service causes a write only if its pool sets `retainFor`, or if it has a
+/// sharing key and takes an address that another namespace has released.
 final class RetentionReconciler: SingletonReconciler {
   /// The debounce interval, which batches changes to many Services into one write.
   private static let debounce = Duration.milliseconds(200)
@@ -103,8 +104,11 @@ final class RetentionReconciler: SingletonReconciler {
   private func needsWrite(_ entries: [RetainedAddresses], over data: [String: String]) -> Bool {
     let stored = Set(RetainedAddresses.entries(in: data))
     let now = services.time.wallClock
-    return !stored.isSuperset(of: entries)
-      || !stored.subtracting(entries).allSatisfy { $0.mayOutlastItsRelease(at: now) }
+    guard stored.isSuperset(of: entries) else { return true }
+    let forgotten = stored.subtracting(entries)
+    return !services.state.withLock { state in
+      forgotten.allSatisfy { state.convergence.mayKeepForgotten($0, at: now) }
+    }
   }
 
   /// Patches only the entries that differ, so that a concurrent removal of another entry is preserved.

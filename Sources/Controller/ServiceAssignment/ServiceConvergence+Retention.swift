@@ -91,6 +91,21 @@ extension ServiceConvergence {
     allocator.forgetRelease(of: entry.addresses, by: key)
   }
 
+  /// Returns whether the ConfigMap may keep an entry that the controller has forgotten. That saves a write when a Service
+  /// gets a released address. The next controller discards the entry when it adopts that Service.
+  ///
+  /// The exception is a Service with a sharing key, which the next controller would treat as a former sharer. The entry
+  /// must then be removed if it would let a Service of another namespace join.
+  package func mayKeepForgotten(_ entry: RetainedAddresses, at now: Timestamp) -> Bool {
+    let isCurrent = entry.retainedSince.map {
+      entry.isPreference && now.duration(since: $0) < Release.lifetime
+    }
+    return isCurrent != false
+      && !entry.addresses.contains {
+        allocator.isShareable($0, onlyOutside: entry.service.namespace)
+      }
+  }
+
   /// Adds entries of the ConfigMap. They have no effect on the addresses that Services hold, or that ``adopt(_:)`` then
   /// claims for them.
   package mutating func restoreRetentions(_ entries: [RetainedAddresses]) {
@@ -98,10 +113,15 @@ extension ServiceConvergence {
     for entry in entries {
       let key = ServiceKey(entry.service)
       let time = entry.retainedSince?.duration(since: Self.epoch) ?? latest
+      // An entry without a time describes a Service that is being restored, and whose requests are therefore unchanged.
+      let isRestore = entry.retainedSince == nil
       if entry.isPreference {
-        allocator.recordRelease(of: entry.addresses, by: key, at: time)
+        allocator.recordRelease(
+          of: entry.addresses, by: key, at: time, overridesAutoAssign: isRestore)
       } else {
-        allocator.retain(Retention(service: key, addresses: entry.addresses, deletionTime: time))
+        allocator.retain(
+          Retention(service: key, addresses: entry.addresses, deletionTime: time),
+          overridesAutoAssign: isRestore)
       }
     }
   }
@@ -109,14 +129,18 @@ extension ServiceConvergence {
   /// Releases the addresses of a Service that no longer needs them, and retains them if their pool sets `retainFor`.
   mutating func releaseAndRetain(_ key: ServiceKey) {
     let isRetained = retainableAddresses(of: key) != nil
+    let isAutomatic = records[key]?.isAutomatic == true
     let claimed = allocator.release(key)?.addresses ?? []
     let listed = records[key]?.listedAddresses.all ?? []
     records[key]?.listedAddresses = ListedAddresses()
     recordRelease(of: listed.filter { !claimed.contains($0) }, by: key)
     if isRetained {
-      allocator.retain(Retention(service: key, addresses: claimed, deletionTime: releaseTime))
+      allocator.retain(
+        Retention(service: key, addresses: claimed, deletionTime: releaseTime),
+        overridesAutoAssign: isAutomatic)
     } else if !claimed.isEmpty {
-      allocator.recordRelease(of: claimed, by: key, at: releaseTime)
+      allocator.recordRelease(
+        of: claimed, by: key, at: releaseTime, overridesAutoAssign: isAutomatic)
     }
     allocator.setLingeringAddresses([], of: key)
     endDisplacement(of: key)
@@ -132,7 +156,9 @@ extension ServiceConvergence {
       !record.listedAddresses.all.contains(address)
         && (allocator.pool(of: address) != nil || record.formerAddresses.contains(address))
     }
-    if !released.isEmpty { allocator.recordRelease(of: released, by: key, at: releaseTime) }
+    guard !released.isEmpty else { return }
+    allocator.recordRelease(
+      of: released, by: key, at: releaseTime, overridesAutoAssign: record.isAutomatic == true)
   }
 
   /// Retains the addresses that Services lost when a pool with `retainFor` was deleted. Backup and GitOps tools may
@@ -174,12 +200,6 @@ extension ServiceConvergence {
 }
 
 extension RetainedAddresses {
-  /// Returns whether the ConfigMap may keep this entry although the controller has forgotten it. That saves a write
-  /// when a Service gets a released address. The next controller discards the entry when it adopts that Service.
-  package func mayOutlastItsRelease(at now: Timestamp) -> Bool {
-    retainedSince.map { isPreference && now.duration(since: $0) < Release.lifetime } ?? true
-  }
-
   /// The size in bytes, including the framing of a map entry in protobuf.
   fileprivate var storedSize: Int { key.utf8.count + value.utf8.count + 8 }
 

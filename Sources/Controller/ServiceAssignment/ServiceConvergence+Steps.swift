@@ -18,6 +18,11 @@ extension ServiceConvergence {
     records[key, default: Record(creationOrder: creationOrder)].creationOrder = creationOrder
     records[key]?.pendingEvent = nil
     let intent = intent(of: service)
+    if records[key]?.isAutomatic != false {
+      records[key]?.isAutomatic =
+        intent.requestedPool == nil && intent.requestedAddresses == .success([])
+        && intent.externalAddresses.isEmpty
+    }
     var context = DecisionContext(
       service: service, key: key, intent: intent,
       statusView: statusView(of: service, intent: intent))

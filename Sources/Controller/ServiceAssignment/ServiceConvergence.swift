@@ -85,6 +85,8 @@ package struct ServiceConvergence: Sendable {
     var formerAddresses: [IPAddress] = []
     /// The properties that selected the Service's pool when its addresses were last valid.
     var poolSelection: (labels: [String: String], requestedPool: String?)?
+    /// Whether no decision has seen a request for a pool or an address, or `nil` before the first decision.
+    var isAutomatic: Bool?
     /// The only pool on which the last decision depends, or `nil` if any change to the configuration may affect it.
     var decidingPool: String?
     var listedAddresses = ListedAddresses()

@@ -1,6 +1,7 @@
 import Announcement
 import ClusterConfiguration
 import KubernetesAPI
+import NetworkAddresses
 import Testing
 
 @testable import ChangePlanning
@@ -62,6 +63,23 @@ import Testing
     #expect(plan.rows.map(\.service.name) == ["mail", "web"])
     #expect(plan.rows.map(\.nextNodes) == [["worker-3"], []])
     #expect(plan.isDisruptive)
+  }
+
+  @Test func `A plan ranks the nodes over all Services of a sharing group`() throws {
+    var shop = makeShop(usesBGP: false)
+    shop.pools[0].spec.addresses.append("2001:db8::/120")
+    var (older, web) = (mail, shop.service)
+    older.status?.loadBalancer?.ingress = [.init(ip: "192.0.2.8"), .init(ip: "2001:db8::8")]
+    web.status?.loadBalancer?.ingress = [.init(ip: "2001:db8::8")]
+    let (_, endpoints) = rank(shop, mailOn: ["worker-3"])
+    let state = ClusterState(shop.snapshot, services: [older, web], endpoints: endpoints)
+    let cluster = state.side(with: state.cluster.assessment).cluster
+    let (first, second) = try (
+      cluster.snapshot(of: older, endpoints: endpoints[older.namespacedName]).eligibility.get(),
+      cluster.snapshot(of: web, endpoints: endpoints[web.namespacedName]).eligibility.get()
+    )
+    #expect(first.primaryAddress == second.primaryAddress)
+    #expect(first.sharingRanks != nil && first.sharingRanks == second.sharingRanks)
   }
 
   @Test func `plan and explain report an upstream speaker`() throws {

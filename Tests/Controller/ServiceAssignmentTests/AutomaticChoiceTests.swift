@@ -75,6 +75,40 @@ import Testing
     #expect(addresses(of: new, in: &convergence).allSatisfy { $0 == shared })
   }
 
+  @Test(arguments: ["a", "b"])
+  func `A new Service does not share an address that another namespace has released`(
+    namespace: String
+  ) {
+    var convergence = ServiceConvergence(Self.gold)
+    let shared = ["203.0.113.1"]
+    let leaving = sharer(port: 2, in: namespace, addresses: shared)
+    _ = addresses(of: [sharer(port: 1, in: "a", addresses: shared), leaving], in: &convergence)
+    convergence.forget(ServiceKey(leaving.namespacedName))
+    var new = sharer(port: 2, in: "a")
+    new.metadata.name = "new"
+    let other = ["203.0.113.2"]
+    #expect(
+      addresses(of: [new, sharer(port: 2, in: namespace)], in: &convergence)
+        == (namespace == "a" ? [shared, other] : [other, shared]))
+  }
+
+  @Test(arguments: ["a", "b"], [false, true])
+  func `A superseded release is erased only if it could cause sharing across namespaces`(
+    namespace: String, shares: Bool
+  ) throws {
+    var convergence = ServiceConvergence(pool("gold", ["203.0.113.1/32"]))
+    let first = convergence.settle(sharer(port: 1, in: "a")).service
+    convergence.forget(ServiceKey(first.namespacedName))
+    let stored = convergence.limitRetentions()
+    let entry = try #require(stored.first)
+    var second = sharer(port: 2, in: namespace)
+    if !shares { second.metadata.annotations = [:] }
+    #expect(addresses(of: [second], in: &convergence) == [first.ingressIPs])
+    #expect(convergence.record() == [:])
+    let isKept = convergence.mayKeepForgotten(entry, at: Timestamp(seconds: 1))
+    #expect(isKept == (namespace == "a" || !shares))
+  }
+
   private static let familyOrders = [[ipv4], [ipv6], [ipv4, ipv6], [ipv6, ipv4]]
 
   @Test(arguments: familyOrders, familyOrders)

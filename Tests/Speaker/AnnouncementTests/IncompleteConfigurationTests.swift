@@ -126,12 +126,22 @@ import Testing
     send(.configuration(assessment.configuration, gaps: finder.gaps()))
   }
 
+  /// Returns a Service to which the controller has assigned an address.
+  private func assigned(_ address: IPAddress, to key: NamespacedName) -> ServiceInfo {
+    let metadata = ObjectMeta(
+      name: key.name, namespace: key.namespace,
+      annotations: [ServiceAnnotation.allocatedFromPool.key: "gold"])
+    var info = ServiceInfo(Service(metadata: metadata, spec: Service.Spec(type: "LoadBalancer")))
+    info.addresses = [address]
+    return info
+  }
+
   private mutating func start(usesGossip: Bool = true, otherServices: [ServiceInfo] = []) {
     let endpoints = UsableEndpoints(hasAny: true, nodes: ["a"])
     send(
       .interfaces(LocalInterfaces(["eth0": .usable([.ipv4])])), .nodes([.ready("a")]),
       .members(usesGossip ? [:] : nil))
-    for info in [ServiceInfo(key: key, addresses: [address])] + otherServices {
+    for info in [assigned(address, to: key)] + otherServices {
       send(.service(info.key, info, endpoints))
     }
     send(.start)
@@ -182,6 +192,7 @@ import Testing
         addresses: [foreign]),
       ServiceInfo(
         key: NamespacedName(namespace: "tenant", name: "b"), addresses: [foreign, address]),
+      ServiceInfo(key: NamespacedName(namespace: "tenant", name: "c"), addresses: [foreign]),
     ])
     #expect(speaker.isConfigurationComplete)
   }
@@ -197,7 +208,7 @@ import Testing
     try configure { $0.ipAddressPools[1].spec.addresses = ["10.0.1.0/33"] }
     start()
     let other = NamespacedName(namespace: "shop", name: "new")
-    let info = ServiceInfo(key: other, addresses: [try #require(IPAddress("10.0.1.1"))])
+    let info = assigned(try #require(IPAddress("10.0.1.1")), to: other)
     send(.service(other, info, .none))
     #expect(speaker.cluster.unconfiguredNodes(for: info.addresses) == ["a"])
     #expect(speaker.cluster.unconfiguredNodes(for: [address]) == [])

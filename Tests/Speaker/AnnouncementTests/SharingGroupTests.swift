@@ -23,10 +23,11 @@ import Testing
   private mutating func start(isBalanced: Bool = false, hasUpstreamSpeaker: Bool = false) {
     var advertisement = ConfiguredL2Advertisement.everywhere
     advertisement.isBalanced = isBalanced
-    let pool = ConfiguredPool(
+    var pool = ConfiguredPool(
       name: "public", source: .testObject,
       ranges: ["10.0.0.0/16", "2001:db8::/64"].compactMap { AddressRange($0) },
       l2Advertisements: [advertisement])
+    pool.extensions.allowsLocalSharing = true
     var members: [String: GossipMember?] = [:]
     if hasUpstreamSpeaker { members["upstream"] = GossipMember(.alive) }
     for node in Self.nodes {
@@ -70,17 +71,19 @@ import Testing
   }
 
   /// Adds a Service to each of eight independent copies of a layout.
-  private mutating func add(_ symbols: String) {
+  ///
+  /// - Parameter node: The node of the only Pod of a `Local` Service.
+  private mutating func add(_ symbols: String, localTo node: String? = nil) {
     for copy in 1...8 {
       let addresses = symbols.compactMap {
         IPAddress($0.isNumber ? "10.0.\(copy).\($0)" : "2001:db8::\(copy):\($0)")
       }
       var info = ServiceInfo(
         key: NamespacedName(namespace: "shop", name: "\(symbols)-\(copy)"), addresses: addresses,
-        hasSharingAnnotation: true)
+        hasLocalTrafficPolicy: node != nil, hasSharingAnnotation: true)
       info.creationTimestamp = Timestamp(seconds: Int64(services.count))
       services.append(info)
-      send(.service(info.key, info, UsableEndpoints(hasAny: true, nodes: ["a"])))
+      send(.service(info.key, info, UsableEndpoints(hasAny: true, nodes: [node ?? "a"])))
     }
     settle()
   }
@@ -106,6 +109,22 @@ import Testing
       #expect(ownerCounts == [1])
     }
     #expect(speakers.values.allSatisfy { $0.sharingGroups.isEmpty })
+  }
+
+  @Test(arguments: layouts, [false, true])
+  mutating func `Local Services on different nodes are ranked as one group`(
+    layout: [String], isBalanced: Bool
+  ) {
+    start(isBalanced: isBalanced)
+    for (index, symbols) in layout.enumerated() { add(symbols, localTo: index == 0 ? "a" : "b") }
+    // Node a has the oldest Service, which decides a tie.
+    let best = layout.count == 2 ? "a" : "b"
+    #expect(Set(services.flatMap(\.addresses).flatMap(owners)) == [best])
+    for info in services.prefix(8) { send(.service(info.key, nil, .none)) }
+    services.removeFirst(8)
+    settle()
+    #expect(Set(services.flatMap(\.addresses).map(owners)) == [["b"]])
+    #expect(speakers.values.allSatisfy { $0.sharingRanks.isEmpty })
   }
 
   @Test mutating func `A Service that joins a group moves no address`() {

@@ -145,6 +145,7 @@ extension SpeakerSimulation {
       for (key, service) in new.services.sorted(by: { $0.key < $1.key }) {
         var info = ServiceInfo(
           key: key, addresses: service.addresses, hasLocalTrafficPolicy: isLocal(key))
+        info.hasPoolAnnotation = true
         info.hasMultipleAddresses = !service.additionalAddresses.isEmpty
         info.ports = .init(tcp: 80, healthCheck: isLocal(key) ? 30_000 : nil)
         var endpoints = UsableEndpoints(hasAny: true, nodes: [])

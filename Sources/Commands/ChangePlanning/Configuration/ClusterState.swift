@@ -74,6 +74,7 @@ package struct ClusterState: Sendable {
   func side(with assessment: ConfigurationAssessment) -> AnnouncementForecast.Side {
     var cluster = cluster
     cluster.assessment = assessment
+    cluster.groupSharedAddresses(of: services)
     cluster.sharingRanks = [:]
     cluster.rankSharedAddresses(of: services.filter(cluster.usesLocalSharing), endpoints: endpoints)
     var view = cluster.view

@@ -126,22 +126,33 @@ extension ClusterSnapshot {
       .compactMapValues(\.self)
   }
 
-  /// Computes ``sharingRanks`` as the speakers do.
+  /// Computes ``sharingRanks`` as the speakers do. Call ``groupSharedAddresses(of:)`` first.
   package mutating func rankSharedAddresses(
     of services: [Service], endpoints: [NamespacedName: UsableEndpoints]
   ) {
     var holders: [IPAddress: [(info: ServiceInfo, endpoints: UsableEndpoints)]] = [:]
     for info in services.map({ ServiceInfo($0) }) where info.usesLocalSharing {
-      for address in info.addresses {
+      for address in Set(info.addresses.map(electionAddress)) {
         holders[address, default: []].append((info, endpoints[info.key] ?? .none))
       }
     }
     let handledClass = loadBalancerClass.flatMap { $0.isEmpty ? nil : $0 }
     for (address, services) in holders {
-      sharingRanks[address] = SharingRanks(
+      let ranks = SharingRanks(
         of: address, services: services, configuration: configuration,
         loadBalancerClass: handledClass)
+      for member in sharingGroups[address]?.addresses ?? [address] { sharingRanks[member] = ranks }
     }
+  }
+
+  /// Returns whether two Services share an address, directly or through ``sharingGroups``.
+  package func sharesElection(_ service: Service, with other: Service) -> Bool {
+    let addresses = ServiceInfo(service).addresses.map(electionAddress)
+    return ServiceInfo(other).addresses.map(electionAddress).contains(where: addresses.contains)
+  }
+
+  private func electionAddress(for address: IPAddress) -> IPAddress {
+    sharingGroups[address]?.addresses.first ?? address
   }
 
   /// Returns the annotations that request moves, keyed by the name of the current owner's status object.

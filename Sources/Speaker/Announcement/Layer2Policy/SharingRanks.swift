@@ -8,8 +8,8 @@ package import NetworkAddresses
 /// that has an endpoint of the oldest Service ranks higher. Two nodes therefore have the same rank only if they serve
 /// the same Services, so a router that spreads traffic across them never sends a connection to a node without a Pod.
 ///
-/// Every Service of the address uses the same ranks. The best nodes announce the Services that they serve, and the
-/// remaining Services are not announced.
+/// All Services of the address, or of its ``SharingGroup``, use the same ranks. The best nodes announce the Services that
+/// they serve, and the remaining Services are not announced.
 package struct SharingRanks: Sendable, Hashable {
   /// The rank of each node that has an endpoint of any of the Services. Lower values are better.
   private let ranksByNode: [String: Int]
@@ -18,7 +18,7 @@ package struct SharingRanks: Sendable, Hashable {
   /// have their endpoints on the same nodes.
   ///
   /// - Parameters:
-  ///   - services: The Services that have the address in their status.
+  ///   - services: The Services that have the address, or another address of its group, in their status.
   ///   - loadBalancerClass: The class of Services to handle, or nil for Services without a class.
   package init?(
     of address: IPAddress,

@@ -17,6 +17,8 @@ package struct ServiceInfo: Sendable, Hashable {
   package var hasLocalTrafficPolicy: Bool
   /// Whether a sharing annotation is present, whatever its value.
   package var hasSharingAnnotation: Bool
+  /// Whether the controller has recorded a pool for the Service, which shows that MetalLB assigned its addresses.
+  package var hasPoolAnnotation = false
   /// Whether the Service requests several addresses per family, which are placed on different nodes.
   package var hasMultipleAddresses = false
   package var ports = Ports()
@@ -65,6 +67,7 @@ package struct ServiceInfo: Sendable, Hashable {
     hasSessionAffinity = service.spec?.sessionAffinity == "ClientIP"
     let annotations = ServiceAnnotations(service.metadata)
     hasSharingAnnotation = annotations.hasSharingKey
+    hasPoolAnnotation = annotations.allocatedFromPool != nil
     hasMultipleAddresses = !hasSharingAnnotation && annotations.addressCount ?? 1 > 1
     let tcp = service.spec?.ports?.first { $0.effectiveProtocol == .tcp }
     ports = Ports(

@@ -51,6 +51,8 @@ extension SpeakerStateMachine {
         if gap.layer2.contains(where: isInScope) { missing.insert(.layer2) }
         if gap.bgp.contains(where: isInScope) { missing.insert(.bgp) }
       case .failure(.ipNotAllowed) where gap.mayDefinePool:
+        // An address that another controller has assigned does not depend on an invalid pool.
+        guard info.hasPoolAnnotation || gap.cause != .invalid else { continue }
         if info.addresses.allSatisfy(isOutsidePools) { return [.layer2, .bgp] }
       case .failure(.otherLoadBalancerClass) where gap.mayDefinePool:
         guard let name = info.loadBalancerClass, gap.otherClasses?.contains(name) != false else {

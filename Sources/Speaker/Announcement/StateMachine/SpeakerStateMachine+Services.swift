@@ -32,7 +32,7 @@ extension SpeakerStateMachine {
   /// Returns the Services whose announcement depends on the endpoints of a Service, because of ``SharingRanks``.
   package func servicesRanked(with key: NamespacedName) -> [NamespacedName] {
     (services[key]?.info.addresses ?? []).filter { sharingRanks[$0] != nil }
-      .flatMap { servicesByAddress[$0] }
+      .flatMap { sharingGroups[$0]?.addresses ?? [$0] }.flatMap { servicesByAddress[$0] }
   }
 
   /// Returns whether this node announces a Service over any protocol.
@@ -74,36 +74,39 @@ extension SpeakerStateMachine {
       effects.append(.addressReleased(address))
     }
     dirtyServices.insert(key)
-    if old?.info != info {
-      updateSharingGroups(of: (old?.info.addresses ?? []) + (info?.addresses ?? []))
-    }
+    let addresses = (old?.info.addresses ?? []) + (info?.addresses ?? [])
+    let regrouped = old?.info == info ? [] : updateSharingGroups(of: addresses)
+    updateSharingRanks(of: addresses + regrouped)
     // A Service of another class is announced only while no other Service has its address.
-    for address in (old?.info.addresses ?? []) + (info?.addresses ?? []) {
+    for address in addresses {
       dirtyServices.formUnion(
         servicesByAddress[address].filter {
           services[$0]?.info.loadBalancerClass != settings.loadBalancerClass
         })
-      updateSharingRanks(of: address)
     }
     guard !prober.nodes.isEmpty else { return }
     // A probe of an outdated Service is expected to fail, so it must stop before it can time out.
     setTimer(.sample, at: now + .milliseconds(prober.isProbing(key) ? 200 : 1000))
   }
 
-  /// Ranks the nodes for an address again. If the ranks have changed, all of its Services are reconciled.
-  private mutating func updateSharingRanks(of address: IPAddress) {
-    let keys = servicesByAddress[address]
-    guard keys.count > 1 || sharingRanks[address] != nil else { return }
-    let ranks = SharingRanks(
-      of: address,
-      services: keys.lazy.compactMap { [services] in services[$0] }.map {
-        (info: $0.info, endpoints: $0.endpoints)
-      },
-      configuration: keys.compactMap { gracePeriods[$0]?.configuration }.first ?? configuration,
-      loadBalancerClass: settings.loadBalancerClass)
-    guard exchange(&sharingRanks[address], with: ranks) != ranks else { return }
-    for address in sharingGroups[address]?.addresses ?? [address] {
-      dirtyServices.formUnion(servicesByAddress[address])
+  /// Ranks the nodes for some addresses and their groups again, and marks the Services whose ranks have changed.
+  private mutating func updateSharingRanks(of addresses: [IPAddress]) {
+    var updated: Set<IPAddress> = []
+    for address in addresses where !updated.contains(address) {
+      let group = sharingGroups[address]?.addresses ?? [address]
+      let keys = group.flatMap { servicesByAddress[$0] }
+      guard keys.count > 1 || sharingRanks[address] != nil else { continue }
+      updated.formUnion(group)
+      let ranks = SharingRanks(
+        of: address,
+        services: Set(keys).lazy.compactMap { [services] in services[$0] }.map {
+          (info: $0.info, endpoints: $0.endpoints)
+        },
+        configuration: keys.compactMap { gracePeriods[$0]?.configuration }.first ?? configuration,
+        loadBalancerClass: settings.loadBalancerClass)
+      for member in group where exchange(&sharingRanks[member], with: ranks) != ranks {
+        dirtyServices.formUnion(servicesByAddress[member])
+      }
     }
   }
 
@@ -113,7 +116,10 @@ extension SpeakerStateMachine {
   }
 
   /// Finds the groups of some addresses again, and marks the Services whose group has changed.
-  private mutating func updateSharingGroups(of addresses: [IPAddress]) {
+  ///
+  /// - Returns: The addresses whose group may have changed.
+  @discardableResult
+  private mutating func updateSharingGroups(of addresses: [IPAddress]) -> [IPAddress] {
     let relevant = addresses.filter { servicesByAddress[$0].count > 1 || sharingGroups[$0] != nil }
     let groups = SharingGroup.groups(containing: relevant) { address in
       servicesByAddress[address].compactMap { key -> EligibleService? in
@@ -127,6 +133,7 @@ extension SpeakerStateMachine {
     for (address, group) in groups where exchange(&sharingGroups[address], with: group) != group {
       dirtyServices.formUnion(servicesByAddress[address])
     }
+    return Array(groups.keys)
   }
 
   /// Records a Service that existed before this process started, so that it does not wait for kube-proxy.
@@ -142,7 +149,7 @@ extension SpeakerStateMachine {
   ) {
     if isFullPass {
       updateAllSharingGroups()
-      for address in servicesByAddress.keys { updateSharingRanks(of: address) }
+      updateSharingRanks(of: Array(servicesByAddress.keys))
       layer2.resetElections(cluster)
       dirtyServices.formUnion(services.keys)
     } else if !changes.speakers.isEmpty {
