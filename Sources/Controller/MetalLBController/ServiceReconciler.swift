@@ -256,7 +256,7 @@ final class ServiceReconciler: Reconciler {
       restoreRetentions(in: &state)
       let unreadable = state.unreadableServices
       for service in unreadable { state.convergence.renewRetention(of: service) }
-      for entry in released { state.convergence.forget(entry) }
+      for entry in released { state.convergence.forgetRetention(entry) }
       let nextExpiry = state.convergence.expireRetentions()
       var entries = state.convergence.limitRetentions(includesAllServices: includesAllServices)
       hasChanged = state.convergence.allocator.availabilityGeneration != before

@@ -46,7 +46,7 @@ extension ServiceConvergence {
       if totalSize <= Self.retentionCapacity {
         stored.append(entry)
       } else {
-        forget(entry)
+        forgetRetention(entry)
       }
     }
     return stored
@@ -85,7 +85,7 @@ extension ServiceConvergence {
   }
 
   /// Treats the addresses of an entry as if its Service had never had them.
-  package mutating func forget(_ entry: RetainedAddresses) {
+  package mutating func forgetRetention(_ entry: RetainedAddresses) {
     let key = ServiceKey(entry.service)
     if !entry.isPreference { allocator.endRetention(of: key) }
     allocator.forgetRelease(of: entry.addresses, by: key)

@@ -133,7 +133,7 @@ import Testing
     convergence.configure([pool("gold", ["203.0.113.1-203.0.113.2"])])
     let sharers = (1...100).map { entry("s\($0)", host: 1, at: Int64($0)) }
     convergence.restoreRetentions(sharers + [entry("other", host: 2, at: 50)])
-    for entry in sharers.dropFirst() { convergence.forget(entry) }
+    for entry in sharers.dropFirst() { convergence.forgetRetention(entry) }
     #expect(create("a") + create("b") == ["203.0.113.2", "203.0.113.1"])
   }
 
