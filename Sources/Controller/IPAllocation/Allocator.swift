@@ -221,7 +221,7 @@ package struct Allocator: Sendable {
     }
   }
 
-  /// How far the previous addresses of a Service satisfy its request.
+  /// The degree to which a Service's previous addresses satisfy its request.
   package enum PreferredAddressesFit: Sendable {
     /// The Service has no such addresses, or at least one would have to be replaced.
     case unavailable

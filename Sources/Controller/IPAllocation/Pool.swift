@@ -12,7 +12,7 @@ package struct Pool: Sendable, Hashable {
   package var avoidBuggyIPs: Bool
   /// The Services that the pool is restricted to, or `nil` for an unpinned pool.
   package var serviceAllocation: ServiceAllocation?
-  /// How long the addresses of a deleted Service are withheld from other Services, or `nil` not to withhold them.
+  /// The time for which a deleted Service's addresses stay reserved. If it is `nil`, they are not reserved.
   package var retainFor: Duration?
   /// Whether `Local` Services with different selectors may share an address.
   package var allowsLocalSharing: Bool

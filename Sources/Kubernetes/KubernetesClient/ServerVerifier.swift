@@ -35,7 +35,7 @@ final class ServerVerifier: Sendable {
 
   private typealias Initializer = @Sendable (any Channel) -> EventLoopFuture<Void>
 
-  /// How long a verified certificate is accepted without a new check, which takes milliseconds.
+  /// The time for which a successful verification is cached. Each verification takes milliseconds.
   private static let cacheLifetime = Duration.seconds(60)
   private static let maximumIntermediates = 10
 

@@ -15,8 +15,8 @@ extension ClusterModel {
     }
   }
 
-  /// Describes the addresses that Services got for the first time, although their pool still has a never-used one, and
-  /// that were another Service's recent address or make upstream's speakers elect two nodes.
+  /// Describes the harmful new assignments from pools that still have a never-used address. An assignment is harmful if
+  /// it takes another Service's recent address, or makes upstream's speakers elect two nodes.
   mutating func harmfulChoices(since before: ClusterModel) -> [String] {
     defer { recentAddresses.formUnion(services.values.flatMap(\.ingressIPs)) }
     // A step that changes the pools or restores etcd empties the set.

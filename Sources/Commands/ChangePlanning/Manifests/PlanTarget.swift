@@ -24,7 +24,7 @@ package struct PlanTarget: Sendable, CustomStringConvertible {
 package struct DeletionArgument: Sendable, Hashable {
   /// The kind, the plural or a short name, in lowercase.
   package let resource: String
-  /// What follows the resource after a dot: the API group, or the version and the group. Nil for any group.
+  /// The API group after the resource name, with an optional version. A value of `nil` matches any group.
   private let qualifier: String?
   /// The name, whose namespace is empty if the argument has none.
   package let name: NamespacedName
