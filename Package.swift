@@ -270,7 +270,7 @@ let groups: [[Target]] = [
     "Speaker",
     [
       pure("Layer2", ["CompactCollections", "NetworkAddresses", "Timekeeping", algorithms]),
-      pure("Membership", ["Cryptography", algorithms]),
+      pure("Membership", ["Cryptography", "NetworkAddresses", algorithms]),
       pure("BFD", ["NetworkAddresses"]),
       pure(
         "Announcement",

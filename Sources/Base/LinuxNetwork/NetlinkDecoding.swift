@@ -1,3 +1,5 @@
+import NetworkAddresses
+
 /// Bounds-checked reads in host byte order, which is what netlink uses.
 extension RawSpan {
   func hostUInt16(at offset: Int) -> UInt16? {
@@ -8,11 +10,6 @@ extension RawSpan {
   func hostUInt32(at offset: Int) -> UInt32? {
     guard offset >= 0, offset <= byteCount - 4 else { return nil }
     return unsafeLoadUnaligned(fromByteOffset: offset, as: UInt32.self)
-  }
-
-  func byte(at offset: Int) -> UInt8? {
-    guard offset >= 0, offset < byteCount else { return nil }
-    return unsafeLoad(fromByteOffset: offset, as: UInt8.self)
   }
 
   var byteArray: [UInt8] {

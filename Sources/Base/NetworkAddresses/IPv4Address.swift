@@ -26,7 +26,7 @@ package struct IPv4Address: Sendable, Hashable, RawRepresentable {
   /// Creates an address from four octets in network byte order.
   package init?(bytes: some Collection<UInt8>) {
     guard bytes.count == 4 else { return nil }
-    rawValue = bytes.reduce(0) { $0 << 8 | UInt32($1) }
+    rawValue = UInt32(bigEndianBytes: bytes)
   }
 
   /// The four octets in network order.

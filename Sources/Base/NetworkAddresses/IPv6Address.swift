@@ -59,7 +59,7 @@ package struct IPv6Address: Sendable, Hashable, RawRepresentable {
   /// Creates an address from 16 octets in network byte order.
   package init?(bytes: some Collection<UInt8>) {
     guard bytes.count == 16 else { return nil }
-    rawValue = bytes.reduce(0) { $0 << 8 | UInt128($1) }
+    rawValue = UInt128(bigEndianBytes: bytes)
   }
 
   /// The sixteen octets in network order.

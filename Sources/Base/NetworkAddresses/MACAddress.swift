@@ -17,7 +17,7 @@ package struct MACAddress: Sendable, Hashable {
   /// Creates an address from six octets in transmission order.
   package init?(bytes: some Collection<UInt8>) {
     guard bytes.count == 6 else { return nil }
-    number = bytes.reduce(0) { $0 << 8 | UInt64($1) }
+    number = UInt64(bigEndianBytes: bytes)
   }
 
   /// Parses the notation `aa:bb:cc:dd:ee:ff` in uppercase or lowercase.
@@ -26,7 +26,7 @@ package struct MACAddress: Sendable, Hashable {
       separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
     let octets = parts.compactMap { parseHexadecimal($0, digits: 2...2) }
     guard parts.count == 6, octets.count == 6 else { return nil }
-    number = octets.reduce(0) { $0 << 8 | UInt64($1) }
+    number = UInt64(bigEndianBytes: octets)
   }
 
   /// The six octets in transmission order.

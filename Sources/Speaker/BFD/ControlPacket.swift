@@ -1,3 +1,5 @@
+import NetworkAddresses
+
 /// A BFD Control packet without authentication (RFC 5880 §4.1), 24 bytes:
 ///
 ///     0  version 3 bits (1), diagnostic 5 bits
@@ -91,11 +93,5 @@ extension ControlPacket {
     bytes.append(bigEndian: desiredMinTxInterval)
     bytes.append(bigEndian: requiredMinRxInterval)
     bytes.append(bigEndian: requiredMinEchoRxInterval)
-  }
-}
-
-extension [UInt8] {
-  mutating func append(bigEndian value: some FixedWidthInteger) {
-    Swift.withUnsafeBytes(of: value.bigEndian) { append(contentsOf: $0) }
   }
 }

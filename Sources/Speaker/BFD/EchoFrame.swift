@@ -23,24 +23,22 @@ package struct EchoFrame: Hashable, Sendable {
 
   /// Decodes a frame. Returns nil unless it contains an echo packet or a single-hop Control packet.
   package init?(decoding frame: RawSpan) {
-    guard let etherType = frame.readInteger(at: 12, as: UInt16.self) else { return nil }
+    guard let etherType = frame.bigEndianUInt16(at: 12) else { return nil }
     let isIPv4 = etherType == 0x0800
+    let family: AddressFamily = isIPv4 ? .ipv4 : .ipv6
     guard isIPv4 || etherType == 0x86dd,
-      let destinationMAC = MACAddress(bytes: frame.copyBytes(in: 0..<6)),
-      let sourceMAC = MACAddress(bytes: frame.copyBytes(in: 6..<12)),
+      let destinationMAC = frame.macAddress(at: 0), let sourceMAC = frame.macAddress(at: 6),
       // Accept IPv4 with a 20-byte header, or IPv6.
-      let version = frame.readInteger(at: 14, as: UInt8.self),
-      isIPv4 ? version == 0x45 : version >> 4 == 6,
-      let protocolNumber = frame.readInteger(at: isIPv4 ? 23 : 20, as: UInt8.self),
-      protocolNumber == 17,
-      let timeToLive = frame.readInteger(at: isIPv4 ? 22 : 21, as: UInt8.self),
-      let source = IPAddress(bytes: frame.copyBytes(in: isIPv4 ? 26..<30 : 22..<38)),
-      let destination = IPAddress(bytes: frame.copyBytes(in: isIPv4 ? 30..<34 : 38..<54))
+      let version = frame.byte(at: 14), isIPv4 ? version == 0x45 : version >> 4 == 6,
+      frame.byte(at: isIPv4 ? 23 : 20) == 17,
+      let timeToLive = frame.byte(at: isIPv4 ? 22 : 21),
+      let source = frame.ipAddress(at: isIPv4 ? 26 : 22, family: family),
+      let destination = frame.ipAddress(at: isIPv4 ? 30 : 38, family: family)
     else { return nil }
     let datagram = isIPv4 ? 34 : 54
-    switch frame.readInteger(at: datagram + 2, as: UInt16.self) {
+    switch frame.bigEndianUInt16(at: datagram + 2) {
     case Self.port:
-      guard let session = frame.readInteger(at: datagram + 12, as: UInt32.self) else { return nil }
+      guard let session = frame.bigEndianUInt32(at: datagram + 12) else { return nil }
       content = .echo(session: session)
     case SessionKind.singleHop.port:
       content = .control
@@ -77,8 +75,7 @@ package struct EchoFrame: Hashable, Sendable {
     let checksum = InternetChecksum.compute(
       datagram.span.bytes, from: source, to: destination, protocolNumber: 17)
     // Send a computed checksum of 0 as 0xffff, because in UDP 0 means that there is no checksum.
-    datagram.replaceSubrange(
-      6..<8, with: Self.bigEndianBytes(of: checksum == 0 ? 0xffff : checksum))
+    datagram.set(checksum == 0 ? 0xffff : checksum, at: 6)
 
     bytes += destinationMAC.bytes + sourceMAC.bytes
     switch source {
@@ -87,32 +84,12 @@ package struct EchoFrame: Hashable, Sendable {
       var header: [UInt8] = [0x45, 0xc0, 0, 36, 0, 0, 0, 0, timeToLive, 17, 0, 0]
       header += source.bytes + destination.bytes
       let checksum = InternetChecksum.compute(header.span.bytes)
-      header.replaceSubrange(10..<12, with: Self.bigEndianBytes(of: checksum))
+      header.set(checksum, at: 10)
       bytes += [0x08, 0x00] + header
     case .v6:
       bytes += [0x86, 0xdd, 0x6c, 0, 0, 0, 0, 16, 17, timeToLive]
       bytes += source.bytes + destination.bytes
     }
     bytes += datagram
-  }
-
-  private static func bigEndianBytes(of number: UInt16) -> [UInt8] {
-    [UInt8(number >> 8), UInt8(truncatingIfNeeded: number)]
-  }
-}
-
-extension RawSpan {
-  /// Reads a number in network byte order. Returns nil if it is out of bounds.
-  fileprivate func readInteger<Number: FixedWidthInteger & BitwiseCopyable>(
-    at offset: Int, as type: Number.Type
-  ) -> Number? {
-    guard offset <= byteCount - MemoryLayout<Number>.size else { return nil }
-    return Number(bigEndian: unsafeLoadUnaligned(fromByteOffset: offset, as: type))
-  }
-
-  /// Copies a range of bytes. Returns an empty array if the range is out of bounds.
-  fileprivate func copyBytes(in range: Range<Int>) -> [UInt8] {
-    guard range.upperBound <= byteCount else { return [] }
-    return extracting(range).withUnsafeBytes { Array($0) }
   }
 }

@@ -75,9 +75,9 @@ package enum Capability: Sendable, Hashable {
 
 extension Capability {
   /// Reads one capability. Returns nil if it is truncated.
-  init?(reading reader: inout ByteReader) {
-    guard let code = reader.readUInt8(), let length = reader.readUInt8(),
-      let value = reader.readBytes(count: Int(length))
+  init?(reading reader: inout ArraySlice<UInt8>) {
+    guard let code = reader.popFirst(), let length = reader.popFirst(),
+      let value = reader.popFirst(Int(length))
     else { return nil }
     self =
       Self.decodeKnownCapability(code: code, value: value)
@@ -85,28 +85,28 @@ extension Capability {
   }
 
   private static func decodeKnownCapability(code: UInt8, value: ArraySlice<UInt8>) -> Capability? {
-    var reader = ByteReader(value)
+    var reader = value
     switch code {
     case Code.multiprotocol where value.count == 4:
       // The value consists of the AFI, a reserved byte and the SAFI.
-      guard let afi = reader.readUInt16(), reader.readUInt8() != nil, let safi = reader.readUInt8()
+      guard let afi = reader.popInteger(UInt16.self), reader.popFirst() != nil, let safi = reader.popFirst()
       else {
         return nil
       }
       return .multiprotocol(RouteFamily(afi: afi, safi: safi))
     case Code.routeRefresh where value.isEmpty: return .routeRefresh
     case Code.extendedNextHop where value.count.isMultiple(of: 6):
-      while let pair = reader.readBytes(count: 6) {
+      while let pair = reader.popFirst(6) {
         if pair.elementsEqual(ipv4OverIPv6) { return .extendedNextHop }
       }
       return nil
     case Code.extendedMessage where value.isEmpty: return .extendedMessage
     case Code.gracefulRestart: return decodeGracefulRestart(from: &reader)
     case Code.fourOctetASNumber where value.count == 4:
-      return reader.readUInt32().map { .fourOctetASNumber(ASNumber($0)) }
+      return reader.popInteger(UInt32.self).map { .fourOctetASNumber(ASNumber($0)) }
     case Code.additionalPaths where value.count.isMultiple(of: 4):
       var paths: [AdditionalPaths] = []
-      while let family = reader.readRouteFamily(), let direction = reader.readUInt8() {
+      while let family = reader.popRouteFamily(), let direction = reader.popFirst() {
         paths.append(AdditionalPaths(family: family, direction: direction))
       }
       return .additionalPaths(paths)
@@ -114,12 +114,12 @@ extension Capability {
     }
   }
 
-  private static func decodeGracefulRestart(from reader: inout ByteReader) -> Capability? {
-    guard let first = reader.readUInt16(), reader.remainingCount.isMultiple(of: 4) else {
+  private static func decodeGracefulRestart(from reader: inout ArraySlice<UInt8>) -> Capability? {
+    guard let first = reader.popInteger(UInt16.self), reader.count.isMultiple(of: 4) else {
       return nil
     }
     var families: [GracefulRestart.Family] = []
-    while let family = reader.readRouteFamily(), let flags = reader.readUInt8() {
+    while let family = reader.popRouteFamily(), let flags = reader.popFirst() {
       families.append(.init(family, preservesForwarding: flags & 0x80 != 0))
     }
     return .gracefulRestart(

@@ -1,3 +1,5 @@
+import NetworkAddresses
+
 /// The message header (RFC 4271 §4.1): a 16-byte marker of all ones, the two-byte total length, and the type.
 package enum MessageHeader {
   package static let length = 19
@@ -59,9 +61,9 @@ package struct MessageStream: Sendable {
   ///
   /// - Throws: The NOTIFICATION to send in response. The stream cannot be used afterward.
   package mutating func next(_ format: MessageFormat) throws(NotificationMessage) -> RawMessage? {
-    var header = ByteReader(buffer[readerIndex...])
-    guard let marker = header.readBytes(count: 16), let length = header.readUInt16(),
-      let number = header.readUInt8()
+    var header = buffer[readerIndex...]
+    guard let marker = header.popFirst(16), let length = header.popInteger(UInt16.self),
+      let number = header.popFirst()
     else { return nil }
     // Validate the header (RFC 4271 §6.1).
     guard marker.allSatisfy({ $0 == 0xff }) else { throw .notSynchronized }

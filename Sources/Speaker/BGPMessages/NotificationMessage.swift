@@ -15,10 +15,10 @@ package struct NotificationMessage: Error, Sendable, Hashable {
   }
 
   init(decoding body: ArraySlice<UInt8>) {
-    var reader = ByteReader(body)
+    var reader = body
     // The body length was already validated when the header was parsed.
-    self.init(code: reader.readUInt8() ?? 0, subcode: reader.readUInt8() ?? 0, data: [])
-    data = Array(reader.readRemainingBytes())
+    self.init(code: reader.popFirst() ?? 0, subcode: reader.popFirst() ?? 0, data: [])
+    data = Array(reader)
   }
 
   /// Encodes the message, truncating data that does not fit.

@@ -38,17 +38,17 @@ package struct OpenMessage: Sendable, Hashable {
 extension OpenMessage {
   /// Decodes an OPEN and performs all checks that do not depend on the configuration (RFC 4271 §6.2).
   init(decoding body: ArraySlice<UInt8>) throws(NotificationMessage) {
-    var reader = ByteReader(body)
-    guard let version = reader.readUInt8(), let number = reader.readUInt16(),
-      let holdTime = reader.readUInt16(), let identifier = reader.readUInt32(),
-      let parameterLength = reader.readUInt8()
+    var reader = body
+    guard let version = reader.popFirst(), let number = reader.popInteger(UInt16.self),
+      let holdTime = reader.popInteger(UInt16.self), let identifier = reader.popInteger(UInt32.self),
+      let parameterLength = reader.popFirst()
     else { throw .malformedOpen }
     guard version == Self.version else { throw .unsupportedVersion }
     twoOctetASNumber = number
     self.holdTime = holdTime
     self.identifier = IPv4Address(rawValue: identifier)
     capabilities = []
-    try readParameters(reader.readRemainingBytes(), length: parameterLength)
+    try readParameters(reader, length: parameterLength)
     // RFC 7607 §2: AS 0 is invalid.
     guard number != 0, asNumber.rawValue != 0 else { throw .badPeerAS }
     guard identifier != 0 else { throw .badIdentifier }
@@ -58,23 +58,23 @@ extension OpenMessage {
   private mutating func readParameters(
     _ bytes: ArraySlice<UInt8>, length: UInt8
   ) throws(NotificationMessage) {
-    var reader = ByteReader(bytes)
+    var reader = bytes
     let isExtended = length != 0 && bytes.first == Self.extendedLengthMarker
     if isExtended {
-      _ = reader.readUInt8()
-      guard let length = reader.readUInt16(), Int(length) == reader.remainingCount else {
+      _ = reader.popFirst()
+      guard let length = reader.popInteger(UInt16.self), Int(length) == reader.count else {
         throw .malformedOpen
       }
-    } else if Int(length) != reader.remainingCount {
+    } else if Int(length) != reader.count {
       throw .malformedOpen
     }
-    while let type = reader.readUInt8() {
-      guard let length = isExtended ? reader.readUInt16() : reader.readUInt8().map(UInt16.init),
-        let value = reader.readBytes(count: Int(length))
+    while let type = reader.popFirst() {
+      guard let length = isExtended ? reader.popInteger(UInt16.self) : reader.popFirst().map(UInt16.init),
+        let value = reader.popFirst(Int(length))
       else { throw .malformedOpen }
       guard type == Self.capabilitiesParameterType else { throw .unsupportedOptionalParameter }
-      var values = ByteReader(value)
-      while !values.isAtEnd {
+      var values = value
+      while !values.isEmpty {
         guard let capability = Capability(reading: &values) else { throw .malformedOpen }
         capabilities.append(capability)
       }

@@ -55,9 +55,7 @@ extension PrefixList: Sequence {
       let length = Int(list.bytes[position])
       let octets = (length + 7) / 8
       // The length and address were validated when the list was created.
-      let number = list.bytes[position + 1..<position + 1 + octets].reduce(0 as UInt128) {
-        $0 << 8 | UInt128($1)
-      }
+      let number = UInt128(bigEndianBytes: list.bytes[position + 1..<position + 1 + octets])
       position += 1 + octets
       return IPAddress(family: list.family, number: number << UInt128(width - 8 * octets))
         .flatMap { CIDRBlock($0, prefixLength: length) }

@@ -21,11 +21,9 @@ package struct RouteFamily: Sendable, Hashable {
   }
 }
 
-extension ByteReader {
-  mutating func readRouteFamily() -> RouteFamily? {
-    var reader = self
-    guard let afi = reader.readUInt16(), let safi = reader.readUInt8() else { return nil }
-    self = reader
+extension ArraySlice<UInt8> {
+  mutating func popRouteFamily() -> RouteFamily? {
+    guard let afi = popInteger(UInt16.self), let safi = popFirst() else { return nil }
     return RouteFamily(afi: afi, safi: safi)
   }
 }

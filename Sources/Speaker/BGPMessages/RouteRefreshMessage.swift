@@ -1,3 +1,5 @@
+import NetworkAddresses
+
 /// A request to resend all routes of a family (RFC 2918 §3): a two-byte AFI, a subtype and a SAFI.
 package struct RouteRefreshMessage: Sendable, Hashable {
   package var family: RouteFamily
@@ -11,9 +13,9 @@ package struct RouteRefreshMessage: Sendable, Hashable {
   }
 
   init(decoding body: ArraySlice<UInt8>) {
-    var reader = ByteReader(body)
+    var reader = body
     // The body length was already validated when the header was parsed.
-    let (afi, subtype, safi) = (reader.readUInt16(), reader.readUInt8(), reader.readUInt8())
+    let (afi, subtype, safi) = (reader.popInteger(UInt16.self), reader.popFirst(), reader.popFirst())
     self.init(family: RouteFamily(afi: afi ?? 0, safi: safi ?? 0), subtype: subtype ?? 0)
   }
 

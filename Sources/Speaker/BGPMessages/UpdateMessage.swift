@@ -66,9 +66,9 @@ extension UpdateMessage {
     }
     bytes.append(contentsOf: encoded)
     let attributesLength = bytes.count - attributesStart - 2
-    bytes.replace(at: attributesStart, bigEndian: UInt16(truncatingIfNeeded: attributesLength))
+    bytes.set(UInt16(truncatingIfNeeded: attributesLength), at: attributesStart)
     bytes.append(contentsOf: announced.bytes)
-    bytes.replace(at: start + 16, bigEndian: UInt16(truncatingIfNeeded: bytes.count - start))
+    bytes.set(UInt16(truncatingIfNeeded: bytes.count - start), at: start + 16)
   }
 }
 

@@ -539,10 +539,3 @@ final class SocketBox {
     self.interfaceName = interfaceName
   }
 }
-
-extension [UInt8] {
-  /// Copies a frame out of the receive buffer, which is reused for the next batch.
-  fileprivate init(_ frame: RawSpan) {
-    self = frame.withUnsafeBytes { [UInt8]($0) }
-  }
-}

@@ -1,4 +1,5 @@
 import Cryptography
+import NetworkAddresses
 
 /// A shared AES key of 16, 24 or 32 bytes. Its description and mirror do not reveal the bytes.
 package struct GossipKey: Sendable, Equatable {

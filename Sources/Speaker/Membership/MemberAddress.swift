@@ -1,3 +1,5 @@
+import NetworkAddresses
+
 /// The address of a member: an IP address and one port for both UDP and TCP.
 ///
 /// On the wire, an IPv4 address has 4 bytes, or 16 (`::ffff:a.b.c.d`) if the sender detected it automatically. Both
@@ -17,7 +19,7 @@ package struct MemberAddress: Sendable {
   /// Creates an address from 4 or 16 bytes in network byte order. Returns nil for any other length.
   package init?(bytes: [UInt8], port: UInt16) {
     guard bytes.count == 4 || bytes.count == 16 else { return nil }
-    let number = bytes.reduce(0 as UInt128) { $0 << 8 | UInt128($1) }
+    let number = UInt128(bigEndianBytes: bytes)
     isFourByteForm = bytes.count == 4
     self.ipValue = isFourByteForm ? Self.ipv4MappedPrefix | number : number
     self.port = port
@@ -25,7 +27,7 @@ package struct MemberAddress: Sendable {
 
   /// The wire form of the IP address: 4 or 16 bytes.
   package var bytes: [UInt8] {
-    withUnsafeBytes(of: ipValue.bigEndian) { Array($0.suffix(isFourByteForm ? 4 : 16)) }
+    ipValue.bigEndianBytes.suffix(isFourByteForm ? 4 : 16)
   }
 
   /// The IP address bytes to use with sockets. An IPv4 address has 4 bytes, even if it was received in IPv4-mapped
@@ -54,7 +56,7 @@ extension MemberAddress: CustomStringConvertible {
       return "\(bytes.map(String.init).joined(separator: ".")):\(port)"
     }
     let groups = stride(from: 0, to: 16, by: 2).map {
-      String(UInt16(bytes[$0]) << 8 | UInt16(bytes[$0 + 1]), radix: 16)
+      String(UInt16(bigEndianBytes: bytes[$0...$0 + 1]), radix: 16)
     }
     return "[\(groups.joined(separator: ":"))]:\(port)"
   }

@@ -1,3 +1,5 @@
+import NetworkAddresses
+
 /// A message that is sent in a datagram.
 package enum Message: Hashable, Sendable {
   case ping(Ping)

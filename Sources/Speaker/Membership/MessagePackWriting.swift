@@ -1,10 +1,8 @@
+import NetworkAddresses
+
 /// MessagePack encoding that matches memberlist. Strings and bytes use the old raw format. Unsigned integers use
 /// the shortest format, and `int` fields use the shortest signed format.
 extension [UInt8] {
-  mutating func append(bigEndian value: some FixedWidthInteger) {
-    Swift.withUnsafeBytes(of: value.bigEndian) { append(contentsOf: $0) }
-  }
-
   /// Appends the header of a map with at most 15 key-value pairs. Add each pair with a method that takes a key.
   mutating func appendMapHeader(count: UInt8) {
     append(0x80 | count)

@@ -1,3 +1,5 @@
+import NetworkAddresses
+
 /// A message that is sent over a stream.
 enum StreamMessage: Hashable, Sendable {
   case ping(Ping)
@@ -129,7 +131,7 @@ struct StreamDecoder {
 
   private mutating func readEncrypted(_ cipher: GossipCipher) throws(WireError) -> StreamMessage? {
     guard buffer.count >= 5 else { return nil }
-    let length = buffer[1..<5].reduce(0) { $0 << 8 | Int($1) }
+    let length = Int(bigEndianBytes: buffer[1..<5])
     guard length <= Limits.maximumStreamMessageSize - 5 else {
       throw .tooLarge(limit: Limits.maximumStreamMessageSize)
     }

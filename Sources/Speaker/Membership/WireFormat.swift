@@ -1,3 +1,5 @@
+import NetworkAddresses
+
 /// The label, encryption and compression settings used to frame gossip messages.
 ///
 /// ```
@@ -87,7 +89,7 @@ struct WireFormat: Sendable {
   func decodeDatagram(_ datagram: [UInt8]) throws(WireError) -> DatagramMessages {
     var bytes = try open(datagram: datagram)
     if bytes.first == MessageType.checksum.rawValue, bytes.count >= 5 {
-      let checksum = bytes.dropFirst().prefix(4).reduce(0 as UInt32) { $0 << 8 | UInt32($1) }
+      let checksum = UInt32(bigEndianBytes: bytes.dropFirst().prefix(4))
       bytes = bytes.dropFirst(5)
       guard checksum == CRC32.checksum(bytes) else { throw .checksumMismatch }
     }

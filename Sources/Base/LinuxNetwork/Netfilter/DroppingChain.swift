@@ -1,4 +1,5 @@
 import CLinuxNetwork
+import NetworkAddresses
 
 /// An nftables chain that can drop forwarded packets.
 package struct DroppingChain: Hashable, Sendable {

@@ -1,4 +1,5 @@
 import CLinuxNetwork
+import NetworkAddresses
 
 /// A conntrack entry that has seen packets only from the client and has no destination NAT.
 ///

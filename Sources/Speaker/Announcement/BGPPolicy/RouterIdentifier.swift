@@ -13,6 +13,6 @@ package enum RouterIdentifier {
     var octets = Array(SHA256Digest(of: Array(node.utf8)).bytes.prefix(4))
     // Some routers reject an identifier that is not a unicast host address.
     if !(1...223).contains(octets[0]) || octets[0] == 127 { octets[0] = 10 }
-    return IPv4Address(rawValue: octets.reduce(0) { $0 << 8 | UInt32($1) })
+    return IPv4Address(rawValue: UInt32(bigEndianBytes: octets))
   }
 }

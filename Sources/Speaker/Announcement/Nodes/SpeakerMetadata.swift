@@ -264,28 +264,12 @@ extension LinkAddress {
   var encoded: [UInt8] { address.bytes.lengthPrefixed + [UInt8(subnet.prefixLength)] }
 }
 
-extension FixedWidthInteger {
-  fileprivate var bigEndianBytes: [UInt8] { withUnsafeBytes(of: bigEndian) { Array($0) } }
-}
-
 extension [UInt8] {
   /// The bytes with a one-byte length prefix.
   var lengthPrefixed: [UInt8] { [UInt8(clamping: count)] + prefix(255) }
 }
 
 extension ArraySlice<UInt8> {
-  /// Removes and returns the first `length` bytes. Returns nil if there are fewer.
-  fileprivate mutating func popFirst(_ length: Int) -> Self? {
-    guard count >= length else { return nil }
-    defer { self = dropFirst(length) }
-    return prefix(length)
-  }
-
-  /// Removes and returns a big-endian integer. Returns nil if it is truncated.
-  fileprivate mutating func popInteger<Value: FixedWidthInteger>(_: Value.Type) -> Value? {
-    popFirst(Value.bitWidth / 8)?.reduce(0) { $0 << 8 | Value($1) }
-  }
-
   /// Removes a length byte and the field that follows it, and returns the field. Returns nil if it is truncated.
   mutating func popLengthPrefixed() -> Self? { popFirst().flatMap { popFirst(Int($0)) } }
 

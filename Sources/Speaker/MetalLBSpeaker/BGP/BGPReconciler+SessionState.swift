@@ -124,7 +124,7 @@ extension SpeakerResponse.SessionError {
     switch (notification.code, notification.subcode) {
     // RFC 4486 §4: the data contains the AFI, the SAFI and the prefix limit.
     case (6, 1) where notification.data.count >= 7:
-      prefixLimit = Int(notification.data[3..<7].reduce(0) { $0 << 8 | UInt32($1) })
+      prefixLimit = Int(bigEndianBytes: notification.data[3..<7])
     case (6, 2), (6, 4): message = notification.shutdownCommunication ?? ""
     default: break
     }
