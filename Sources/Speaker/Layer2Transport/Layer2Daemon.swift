@@ -11,7 +11,7 @@ import Synchronization
 ///
 /// `Layer2Responder` decides what to send and is protected by a lock. A dedicated thread, ``Layer2EventLoop``, owns all
 /// sockets. It reads frames and netlink notifications, passes them to the responder and sends the result. Callers only
-/// change the responder's state and wake the thread, so ``announce(_:interfaces:options:)`` returns immediately and no
+/// change the responder's state and wake the thread, so ``perform(_:)`` returns immediately and no
 /// other work in the process delays a reply. The lock is held for at most one batch of frames.
 package final class Layer2Daemon: Sendable {
   package struct Configuration: Sendable {
@@ -84,61 +84,19 @@ package final class Layer2Daemon: Sendable {
       bufferingPolicy: .bufferingNewest(4096))
   }
 
-  /// Announces an address on the selected interfaces, including those that appear later.
-  ///
-  /// Repeating the call has no effect. If the selection changes, gratuitous frames are sent only on the added
-  /// interfaces. Changed options take effect immediately.
-  package func announce(
-    _ address: IPAddress, interfaces: NameSelection, options: AddressOptions = .init()
-  ) {
+  /// Applies a command. After a withdrawal has returned, no further frame is sent for the address.
+  package func perform(_ command: Layer2Command) {
     state.withLock { state in
-      state.releasedAddresses.remove(address)
-      state.responder.announce(address, on: interfaces, options: options, now: .now)
+      if case .announce(let address, _, _) = command { state.releasedAddresses.remove(address) }
+      state.responder.perform(command, now: .now)
     }
     signal.wake()
   }
 
-  /// Stops replying for an address. No further frame for it is sent after this method returns.
-  package func withdraw(_ address: IPAddress) {
-    updateResponder { $0.withdraw(address) }
-  }
-
-  /// Keeps replying for an address until its next owner announces it or the duration elapses. An event reports the
-  /// outcome.
-  package func transfer(_ address: IPAddress, within duration: Duration) {
-    updateResponder {
-      let now = ContinuousClock.now
-      $0.transfer(address, until: now + duration, now: now)
-    }
-  }
-
-  /// Stops replying for an address, and periodically probes it to report which host replies.
-  package func watch(_ address: IPAddress, interfaces: NameSelection) {
-    updateResponder { $0.watch(address, on: interfaces, now: ContinuousClock.now) }
-  }
-
-  /// Replies for an address on behalf of a node whose speaker is temporarily down, using that node's MAC address.
-  package func respond(
-    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: [String: MACAddress]
-  ) {
-    updateResponder { $0.respond(for: address, on: interfaces, onBehalfOf: owner) }
-  }
-
-  /// Stops replying on the owner's behalf once the owner announces the address itself or the duration elapses.
-  package func stopRespondingForOwner(of address: IPAddress, within duration: Duration) {
-    updateResponder {
-      $0.stopRespondingForOwner(of: address, deadline: ContinuousClock.now + duration)
-    }
-  }
-
-  /// Repeats the gratuitous frames of an announced address, at most every ten seconds if `isLimited` is true.
-  package func defend(_ address: IPAddress, isLimited: Bool = true) {
-    updateResponder { $0.defend(address, isLimited: isLimited, now: ContinuousClock.now) }
-  }
-
   /// Sets the hosts that may legitimately reply for the same addresses as this node.
   package func setPeers(_ peers: Layer2Peers) {
-    updateResponder { $0.setPeers(peers) }
+    state.withLock { $0.responder.setPeers(peers) }
+    signal.wake()
   }
 
   /// Sets the interfaces that advertisements list by name. These are used even if they look like part of the Pod
@@ -172,11 +130,6 @@ package final class Layer2Daemon: Sendable {
   /// Removes the frame counts and metrics of an address as soon as the daemon no longer replies for it.
   package func removeCounters(of address: IPAddress) {
     state.withLock { _ = $0.releasedAddresses.insert(address) }
-    signal.wake()
-  }
-
-  private func updateResponder(_ body: (inout Layer2Responder) -> Void) {
-    state.withLock { body(&$0.responder) }
     signal.wake()
   }
 

@@ -166,7 +166,7 @@ struct AddressConflictNamespaceTests {
   @Test func `A transfer completes when another host announces the address`() async throws {
     try await Layer2Link.with { link in
       link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
-      link.daemon.transfer(try address("10.98.0.150"), within: .seconds(60))
+      link.daemon.perform(.transfer(try address("10.98.0.150"), within: .seconds(60)))
       let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
       #expect(found.contains("Received 1 response(s)"))
       try await link.client.ip("addr", "add", "10.98.0.150/24", "dev", "c0")

@@ -51,7 +51,7 @@ struct Layer2DaemonNamespaceTests {
       let probe = try await link.client.run(
         "sh", "-c", "arping -D -c 1 -w 1 -I c0 10.98.0.150 || true")
       #expect(probe.contains("Received 1 response(s)"))
-      link.daemon.withdraw(try address("10.98.0.150"))
+      link.daemon.perform(.withdraw(try address("10.98.0.150")))
       let lost = try await link.client.run(
         "sh", "-c", "arping -c 1 -w 1 -I c0 10.98.0.150 || true")
       #expect(lost.contains("Received 0 response(s)"))
@@ -115,7 +115,7 @@ struct Layer2DaemonNamespaceTests {
         try await TestProcess.waitUntil("the group to be joined") {
           try await groups().contains(group)
         }
-        link.daemon.withdraw(try address("fd98::1000"))
+        link.daemon.perform(.withdraw(try address("fd98::1000")))
         link.daemon.announce(try address("fd98::2000"), interfaces: .all)
         _ = await frames.nextAdvertisement(for: "fd98::2000")
         try await TestProcess.waitUntil("the group to be left") {

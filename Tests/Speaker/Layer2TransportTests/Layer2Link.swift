@@ -161,3 +161,10 @@ struct CapturedFrames: Sendable {
 func address(_ text: String) throws -> IPAddress {
   try #require(IPAddress(text))
 }
+
+extension Layer2Daemon {
+  func announce(_ address: IPAddress, interfaces: NameSelection, options: AddressOptions = .init())
+  {
+    perform(.announce(address, interfaces, options))
+  }
+}

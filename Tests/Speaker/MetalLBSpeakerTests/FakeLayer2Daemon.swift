@@ -91,9 +91,37 @@ final class FakeLayer2Daemon: Layer2Backend {
 
   var current: State { state.withLock { $0 } }
 
-  func announce(
-    _ address: IPAddress, interfaces: NameSelection, options: AddressOptions
-  ) {
+  func perform(_ command: Layer2Command) {
+    switch command {
+    case .announce(let address, let interfaces, let options):
+      announce(address, interfaces: interfaces, options: options)
+    case .withdraw(let address):
+      updateState {
+        $0.announcedAddresses[address] = nil
+        $0.watchedAddresses.remove(address)
+        $0.assistedAddresses[address] = nil
+        $0.withdrawalCounts[address, default: 0] += 1
+      }
+    case .transfer(let address, _):
+      updateState {
+        $0.announcedAddresses[address] = nil
+        $0.transferCounts[address, default: 0] += 1
+      }
+      if completesImmediately { report(.transferred(address, to: nil)) }
+    case .watch(let address, _):
+      updateState {
+        $0.announcedAddresses[address] = nil
+        $0.watchedAddresses.insert(address)
+      }
+    case .defend(let address), .reannounce(let address):
+      updateState { $0.defenseCounts[address, default: 0] += 1 }
+    case .respond(let address, _, let owner): updateState { $0.assistedAddresses[address] = owner }
+    case .stopRespondingForOwner(let address, _):
+      updateState { $0.assistedAddresses[address] = nil }
+    }
+  }
+
+  private func announce(_ address: IPAddress, interfaces: NameSelection, options: AddressOptions) {
     let wasProbed = current.options[address]?.probesFirst == true && !completesImmediately
     updateState {
       $0.announcedAddresses[address] = interfaces
@@ -104,35 +132,6 @@ final class FakeLayer2Daemon: Layer2Backend {
     if options.probesFirst ? completesImmediately : wasProbed {
       report(.announcedAfterProbing(address))
     }
-  }
-
-  func transfer(_ address: IPAddress, within duration: Duration) {
-    updateState {
-      $0.announcedAddresses[address] = nil
-      $0.transferCounts[address, default: 0] += 1
-    }
-    if completesImmediately { report(.transferred(address, to: nil)) }
-  }
-
-  func watch(_ address: IPAddress, interfaces: NameSelection) {
-    updateState {
-      $0.announcedAddresses[address] = nil
-      $0.watchedAddresses.insert(address)
-    }
-  }
-
-  func respond(
-    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: [String: MACAddress]
-  ) {
-    updateState { $0.assistedAddresses[address] = owner }
-  }
-
-  func stopRespondingForOwner(of address: IPAddress, within duration: Duration) {
-    updateState { $0.assistedAddresses[address] = nil }
-  }
-
-  func defend(_ address: IPAddress, isLimited: Bool) {
-    updateState { $0.defenseCounts[address, default: 0] += 1 }
   }
 
   func setPeers(_ peers: Layer2Peers) {
@@ -146,15 +145,6 @@ final class FakeLayer2Daemon: Layer2Backend {
 
   /// Delivers a link event to the speaker.
   func report(_ report: AddressEvent) { eventContinuation.yield(report) }
-
-  func withdraw(_ address: IPAddress) {
-    updateState {
-      $0.announcedAddresses[address] = nil
-      $0.watchedAddresses.remove(address)
-      $0.assistedAddresses[address] = nil
-      $0.withdrawalCounts[address, default: 0] += 1
-    }
-  }
 
   /// The result that every probe returns.
   let probeResult = Mutex(LinkProbeResult())

@@ -218,24 +218,12 @@ extension SpeakerSimulation {
 
   // MARK: The responder
 
-  mutating func perform(_ command: Layer2Ownership.Command, at index: Int) {
-    switch command {
-    case .announce(let address, let interfaces, let options):
-      speakers[index].responder.announce(address, on: interfaces, options: options, now: now)
+  mutating func perform(_ command: Layer2Command, at index: Int) {
+    speakers[index].responder.perform(command, now: now)
+    if case .announce(let address, _, _) = command {
       moves.append(Move(time: now, address: address, node: index))
-    case .withdraw(let address): speakers[index].responder.withdraw(address)
-    case .transfer(let address, let duration):
-      speakers[index].responder.transfer(address, until: now + duration, now: now)
-    case .watch(let address, let interfaces):
-      speakers[index].responder.watch(address, on: interfaces, now: now)
-    case .defend(let address): speakers[index].responder.defend(address, now: now)
-    case .reannounce(let address):
-      speakers[index].responder.defend(address, isLimited: false, now: now)
-    case .respond(let address, let interfaces, let owner):
+    } else if case .respond(let address, _, let owner) = command {
       speakers[index].proxiedMACAddresses[address] = owner[interfaceName(0, of: index)]
-      speakers[index].responder.respond(for: address, on: interfaces, onBehalfOf: owner)
-    case .stopRespondingForOwner(let address, let duration):
-      speakers[index].responder.stopRespondingForOwner(of: address, deadline: now + duration)
     }
   }
 

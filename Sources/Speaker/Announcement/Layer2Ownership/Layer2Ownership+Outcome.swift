@@ -45,20 +45,7 @@ extension Layer2Ownership {
   }
 
   /// An operation that the caller must perform on the links.
-  package enum Command: Hashable, Sendable {
-    case announce(IPAddress, NameSelection, AddressOptions)
-    case withdraw(IPAddress)
-    case transfer(IPAddress, within: Duration)
-    case watch(IPAddress, NameSelection)
-    /// Repeat the gratuitous frames, unless that was done in the last ten seconds.
-    case defend(IPAddress)
-    /// Repeat the gratuitous frames.
-    case reannounce(IPAddress)
-    /// Answer on behalf of an owner whose speaker is down, with the owner's MAC address for each local interface.
-    case respond(IPAddress, NameSelection, onBehalfOf: [String: MACAddress])
-    /// Stop answering on the owner's behalf when the owner announces the address or the timeout expires.
-    case stopRespondingForOwner(IPAddress, within: Duration)
-  }
+  package typealias Command = Layer2Command
 
   /// The state transition and link commands produced by reconciling one Service.
   package struct Change: Sendable, Hashable {

@@ -14,23 +14,8 @@ protocol Layer2Backend: Sendable {
   var kernelAddresses: KernelAddresses { get }
   /// Events about addresses, such as claims by other hosts and completed transfers. Supports a single consumer.
   var events: AsyncStream<AddressEvent> { get }
-  /// Starts replying to ARP or NDP requests for the address. Also sends gratuitous ARP or unsolicited neighbor
-  /// advertisements on each interface where the address is newly announced.
-  func announce(_ address: IPAddress, interfaces: NameSelection, options: AddressOptions)
-  /// Stops answering for the address. When this returns, no further reply is sent.
-  func withdraw(_ address: IPAddress)
-  /// Keeps answering until the next owner announces the address or the timeout expires.
-  func transfer(_ address: IPAddress, within duration: Duration)
-  /// Stops answering for the address, and periodically probes it to report which host answers.
-  func watch(_ address: IPAddress, interfaces: NameSelection)
-  /// Resends gratuitous ARP or unsolicited neighbor advertisements for an announced address, at most every ten
-  /// seconds if `isLimited` is true.
-  func defend(_ address: IPAddress, isLimited: Bool)
-  /// Answers on behalf of a node whose speaker is temporarily down, using that node's MAC addresses.
-  func respond(
-    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: [String: MACAddress])
-  /// Stops answering on the owner's behalf when the owner announces the address or the timeout expires.
-  func stopRespondingForOwner(of address: IPAddress, within duration: Duration)
+  /// Applies a command. After a withdrawal has returned, no further reply is sent for the address.
+  func perform(_ command: Layer2Command)
   /// Sets the other nodes, which may legitimately answer for the same addresses.
   func setPeers(_ peers: Layer2Peers)
   /// Sets the interfaces that advertisements list by name, which are used even if they look like Pod interfaces.
@@ -51,22 +36,6 @@ protocol Layer2Backend: Sendable {
 extension Layer2Daemon: Layer2Backend {}
 
 extension Layer2Backend {
-  func perform(_ command: Layer2Ownership.Command) {
-    switch command {
-    case .announce(let address, let interfaces, let options):
-      announce(address, interfaces: interfaces, options: options)
-    case .withdraw(let address): withdraw(address)
-    case .transfer(let address, let duration): transfer(address, within: duration)
-    case .watch(let address, let interfaces): watch(address, interfaces: interfaces)
-    case .defend(let address): defend(address, isLimited: true)
-    case .reannounce(let address): defend(address, isLimited: false)
-    case .respond(let address, let interfaces, let owner):
-      respond(for: address, interfaces: interfaces, onBehalfOf: owner)
-    case .stopRespondingForOwner(let address, let duration):
-      stopRespondingForOwner(of: address, within: duration)
-    }
-  }
-
   /// Returns the names of the interfaces that have carrier and support the family of at least one of the addresses.
   func usableInterfaces(for addresses: [IPAddress]) -> Set<String> {
     let families = Set(addresses.map(\.family))
