@@ -104,31 +104,23 @@ extension ServiceReconciler {
     -> Bool
   {
     let name = service.namespacedName
-    state.withLock { $0.pendingWrites.beginWrite(of: name) }
+    defer { scheduleContentionCheck() }
     // Changes that arrive while the request is in flight are not queued, so requeue the Service if there were any.
-    var hasMissedChanges = false
-    defer {
-      if hasMissedChanges { queue.add(.service(name), priority: Self.userChangePriority) }
-      scheduleContentionCheck()
-    }
+    let requeue = { [queue] in queue.add(.service(name), priority: Self.userChangePriority) }
     do {
-      let stored = try await send()
-      hasMissedChanges = state.withLock { state in
-        state.contentionTracker.recordWrite(of: stored, now: time.now)
-        return state.pendingWrites.finishWrite(of: name, written: stored)
+      try await state.trackWrite(of: name, in: \.pendingWrites, onMissedChange: requeue) {
+        let stored = try await send()
+        state.withLock { $0.contentionTracker.recordWrite(of: stored, now: time.now) }
+        return stored
       }
       return true
-    } catch {
-      hasMissedChanges = state.withLock { $0.pendingWrites.recordFailedWrite(of: name) }
-      guard let rejection = error as? KubernetesError,
-        rejection.isConflict || rejection.isObjectNotFound
-      else {
-        reportWriteFailure(error, on: service)
-        throw error
-      }
+    } catch let error as KubernetesError where error.isConflict || error.isObjectNotFound {
       logger.debug(
         "the Service was modified or deleted during the update", metadata: ["service": "\(name)"])
       return false
+    } catch {
+      reportWriteFailure(error, on: service)
+      throw error
     }
   }
 }

@@ -1,11 +1,13 @@
 import CompactCollections
 package import KubernetesAPI
+package import Synchronization
 
 /// Tracks writes that an informer has not delivered yet. A reconcile that runs right after a write can then use the
 /// written object instead of the stale cached copy.
 ///
-/// Register each write before sending it, because the informer may deliver the result, or even a later deletion,
-/// before the response arrives. Call ``observe(_:_:)`` from the informer's handler.
+/// Keep this value in a `Mutex`, and send requests through its `trackWrite` and `trackDeletion`. They register a write before
+/// sending it, because the informer may deliver the result, or even a later deletion, before the response arrives. Call
+/// ``observe(_:_:)`` from the informer's handler.
 ///
 /// Read the informer's store while holding the lock that protects this value. Otherwise, the informer could
 /// deliver a write after the store is read but before this value is read, and both reads would miss the write.
@@ -22,19 +24,19 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
 
   package init() {}
 
-  package mutating func beginWrite(of key: Key) { states[key] = .writing(seen: 0) }
+  mutating func beginWrite(of key: Key) { states[key] = .writing(seen: 0) }
 
   /// Records a successful write.
   ///
   /// - Returns: Whether the informer delivered a different version while the request was in flight.
   @discardableResult
-  package mutating func finishWrite(of key: Key, written object: Object) -> Bool {
+  mutating func finishWrite(of key: Key, written object: Object) -> Bool {
     guard case .writing(let seen) = states[key] else { return false }
     states[key] = seen < object.metadata.numericResourceVersion ? .written(object) : nil
     return seen != 0 && seen != object.metadata.numericResourceVersion
   }
 
-  package mutating func finishWrite(of key: Key, deleted object: Object) {
+  mutating func finishWrite(of key: Key, deleted object: Object) {
     guard case .writing(let seen) = states[key], seen < .max else {
       states[key] = nil
       return
@@ -116,6 +118,44 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
   /// Discards the pending writes of objects that no longer exist.
   package mutating func removeAll(where isDeleted: (Key) -> Bool) {
     states = states.filter { !isDeleted($0.key) }
+  }
+}
+
+extension Mutex where Value: Sendable {
+  /// Sends a request that returns the written object, and records the outcome in `pending`.
+  ///
+  /// - Parameter onMissedChange: Called if the informer delivered another version while the request was in flight.
+  @discardableResult
+  package func trackWrite<Key, Object>(
+    of key: Key, in pending: WritableKeyPath<Value, PendingWrites<Key, Object>>,
+    onMissedChange: () -> Void = {}, _ send: () async throws -> Object
+  ) async throws -> Object {
+    withLock { $0[keyPath: pending].beginWrite(of: key) }
+    do {
+      let written = try await send()
+      if withLock({ $0[keyPath: pending].finishWrite(of: key, written: written) }) {
+        onMissedChange()
+      }
+      return written
+    } catch {
+      if withLock({ $0[keyPath: pending].recordFailedWrite(of: key) }) { onMissedChange() }
+      throw error
+    }
+  }
+
+  /// Sends a request that deletes `object`, and records the outcome in `pending`.
+  package func trackDeletion<Key, Object>(
+    of object: Object, key: Key, in pending: WritableKeyPath<Value, PendingWrites<Key, Object>>,
+    _ send: () async throws -> Void
+  ) async throws {
+    withLock { $0[keyPath: pending].beginWrite(of: key) }
+    do {
+      try await send()
+      withLock { $0[keyPath: pending].finishWrite(of: key, deleted: object) }
+    } catch {
+      withLock { _ = $0[keyPath: pending].recordFailedWrite(of: key) }
+      throw error
+    }
   }
 }
 

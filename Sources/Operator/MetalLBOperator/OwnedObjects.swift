@@ -121,30 +121,21 @@ final class OwnedObjects: Sendable {
     let live = self.object(key)
     guard live?.matches(object, lastApplied: lastApplied[key]) != true else { return }
     guard !postponeRepairIfNeeded(of: object, live: live) else { return }
-    pendingWrites.withLock { $0.beginWrite(of: key) }
-    var written: LiveObject
-    do {
-      written = try await write(object, precondition)
+    let written = try await pendingWrites.trackWrite(of: key, in: \.self) {
+      let written = try await write(object, precondition)
       let isTakeover = live == nil && precondition != .noConflictingFields
-      if let entries = ManagedFields(written.value).transferringOwnership(
-        to: FieldManager.renderedObjects, includingInstallers: isTakeover)
-      {
-        let transferred = try await replaceManagedFields(of: written, key: key, with: entries)
-        // Now that we own all fields, another apply removes those that are not rendered.
-        written = try await write(
-          object, precondition == nil ? nil : Precondition(basedOn: transferred))
-      }
-      // Record the write as pending only if the informer is running, because only an informer event clears a pending
-      // write.
-      let availability = informer(of: key.resource)?.store.availability
-      if availability?.rejection == nil, availability != .notInstalled {
-        pendingWrites.withLock { _ = $0.finishWrite(of: key, written: written) }
-      } else {
-        pendingWrites.withLock { _ = $0.recordFailedWrite(of: key) }
-      }
-    } catch {
-      pendingWrites.withLock { _ = $0.recordFailedWrite(of: key) }
-      throw error
+      guard
+        let entries = ManagedFields(written.value).transferringOwnership(
+          to: FieldManager.renderedObjects, includingInstallers: isTakeover)
+      else { return written }
+      let transferred = try await replaceManagedFields(of: written, key: key, with: entries)
+      // Now that we own all fields, another apply removes those that are not rendered.
+      return try await write(object, precondition == nil ? nil : Precondition(basedOn: transferred))
+    }
+    // Only an informer event clears a pending write, so do not keep it if the informer is not running.
+    let availability = informer(of: key.resource)?.store.availability
+    if availability?.rejection != nil || availability == .notInstalled {
+      pendingWrites.withLock { $0.removeAll { $0 == key } }
     }
     let version = written.metadata.resourceVersion
     let isChange = applyHistory.withLock { history in
@@ -190,14 +181,13 @@ final class OwnedObjects: Sendable {
   /// Deletes the object with its UID as a precondition. It is not an error if the object is already gone.
   func delete(_ object: LiveObject, _ key: ObjectKey) async throws {
     applyHistory.withLock { $0[key] = nil }
-    pendingWrites.withLock { $0.beginWrite(of: key) }
     do {
-      try await client.delete(
-        key.resource, key.name.name, namespace: key.name.namespace,
-        options: DeleteOptions(propagation: .background, uid: object.metadata.uid))
-      pendingWrites.withLock { $0.finishWrite(of: key, deleted: object) }
+      try await pendingWrites.trackDeletion(of: object, key: key, in: \.self) {
+        try await client.delete(
+          key.resource, key.name.name, namespace: key.name.namespace,
+          options: DeleteOptions(propagation: .background, uid: object.metadata.uid))
+      }
     } catch {
-      pendingWrites.withLock { _ = $0.recordFailedWrite(of: key) }
       // The object is gone or was replaced. The informer will deliver the change.
       if let error = error.asKubernetesError, error.isNotFound || error.isConflict { return }
       throw error

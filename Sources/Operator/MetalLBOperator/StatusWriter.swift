@@ -60,20 +60,19 @@ final class StatusWriter: Sendable {
       ],
       "status": ["conditions": try JSONValue(encoding: conditions)],
     ]
-    pendingWrites.withLock { $0.beginWrite(of: uid) }
     do {
-      let response = try await apply(
-        value, R.resource, observedGeneration: observedGeneration, conflictsWith: conflictsWith.new)
-      let written = try LiveObject(response)
-      let result = try written.conditions
-      let storesConflicts = response["status"]?["conflictsWith"]?.arrayValue != nil
+      let written = try await pendingWrites.trackWrite(of: uid, in: \.self) {
+        try await LiveObject(
+          apply(
+            value, R.resource, observedGeneration: observedGeneration,
+            conflictsWith: conflictsWith.new))
+      }
+      let storesConflicts = written.value["status"]?["conflictsWith"]?.arrayValue != nil
       let write = Write(
-        sent: conditions, stored: result,
+        sent: conditions, stored: try written.conditions,
         droppedConflicts: storesConflicts ? nil : conflictsWith.new)
       lastWrites.withLock { $0[uid] = write }
-      pendingWrites.withLock { _ = $0.finishWrite(of: uid, written: written) }
     } catch {
-      pendingWrites.withLock { _ = $0.recordFailedWrite(of: uid) }
       guard let rejection = error.asKubernetesError,
         await client.provesAbsence(rejection, of: R.resource)
       else { throw error }

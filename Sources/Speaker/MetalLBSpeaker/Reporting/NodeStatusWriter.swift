@@ -397,41 +397,29 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   /// the change.
   private func update(_ object: Object) async throws -> Object? {
     let key = object.namespacedName
-    state.withLock { $0.pendingWrites.beginWrite(of: key) }
+    // Send only the identifying metadata, because a custom resource's status update ignores all other fields.
+    let identity = ObjectMeta(
+      name: key.name, namespace: key.namespace, uid: object.metadata.uid,
+      resourceVersion: object.metadata.resourceVersion)
     do {
-      // Send only the identifying metadata, because a custom resource's status update ignores all other fields.
-      let identity = ObjectMeta(
-        name: key.name, namespace: key.namespace, uid: object.metadata.uid,
-        resourceVersion: object.metadata.resourceVersion)
-      var written = try await client.updateStatus(
-        Object(metadata: identity, status: object.status))
-      written.metadata.shareStorage()
-      state.withLock { _ = $0.pendingWrites.finishWrite(of: key, written: written) }
-      return written
-    } catch {
-      state.withLock { _ = $0.pendingWrites.recordFailedWrite(of: key) }
-      if let apiError = error as? KubernetesError, apiError.isObjectNotFound || apiError.isConflict
-      {
-        return nil
+      return try await state.trackWrite(of: key, in: \.pendingWrites) {
+        var written = try await client.updateStatus(
+          Object(metadata: identity, status: object.status))
+        written.metadata.shareStorage()
+        return written
       }
-      throw error
+    } catch let error as KubernetesError where error.isObjectNotFound || error.isConflict {
+      return nil
     }
   }
 
   private func delete(_ object: Object) async throws {
-    let key = object.namespacedName
-    state.withLock { $0.pendingWrites.beginWrite(of: key) }
     do {
-      try await client.delete(object)
-      state.withLock { $0.pendingWrites.finishWrite(of: key, deleted: object) }
-    } catch {
-      state.withLock { _ = $0.pendingWrites.recordFailedWrite(of: key) }
-      // Ignore the error if another client has already deleted or replaced the object.
-      if let apiError = error as? KubernetesError, apiError.isObjectNotFound || apiError.isConflict
-      {
-        return
+      try await state.trackDeletion(of: object, key: object.namespacedName, in: \.pendingWrites) {
+        try await client.delete(object)
       }
-      throw error
+    } catch let error as KubernetesError where error.isObjectNotFound || error.isConflict {
+      // Another client has already deleted or replaced the object.
     }
   }
 }
