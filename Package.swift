@@ -325,7 +325,7 @@ let groups: [[Target]] = [
           "Layer2Transport", "Membership", "MembershipTransport", "BGP", "BGPMessages",
           "BGPTransport", "FRR", "FRRControl", "HostRules", "PathTracing",
           "KubernetesClient", "ControllerRuntime", "ConfigurationWatch", asyncHTTPClient,
-          coreMetrics, dequeModule, logging, metrics, nioCore, nioHTTP1, serviceLifecycle,
+          coreMetrics, logging, metrics, nioCore, nioHTTP1, serviceLifecycle,
         ]),
       tests(
         "Layer2", ["CompactCollections", "NetworkAddresses", "SeededRandomness", "Timekeeping"],

@@ -91,10 +91,22 @@ package final class Manager: Service {
   ///   - name: The value of the `controller` key in log messages.
   ///   - watchdog: Watches each reconcile. Pass it only for an essential reconciler whose waits all have short timeouts.
   package func add(_ reconciler: some Reconciler, name: String, watchdog: Watchdog? = nil) {
+    add(services: [makeController(for: reconciler, name: name, watchdog: watchdog)])
+  }
+
+  /// Adds reconcilers that stop at the same time, so that a shutdown waits only once for their requests.
+  package func add(_ reconcilers: [any Reconciler], name: String) {
+    let controllers = reconcilers.map { makeController(for: $0, name: name, watchdog: nil) }
+    add(services: [ConcurrentServices(services: controllers)])
+  }
+
+  private func makeController(for reconciler: some Reconciler, name: String, watchdog: Watchdog?)
+    -> any Service
+  {
     let (queue, watches, synced) = (reconciler.queue, reconciler.watches, Latch())
     for watch in watches { watch.subscribe { queue.add($0) } }
     syncLatches.withLock { $0.append(synced) }
-    let controller = Controller(
+    return Controller(
       name: name, queue: queue, concurrency: reconciler.concurrency, logger: logger,
       waitUntilReady: { [weak self, elector, time] in
         for watch in watches where watch.requirement == .required { try await watch.waitForSync() }
@@ -128,7 +140,6 @@ package final class Manager: Service {
         succeeded = true
         return result
       })
-    add(services: [controller])
   }
 
   /// Adds a reconciler with a single target and subscribes to its watches. Call this before ``run()``.
@@ -180,6 +191,17 @@ private struct LeaderServices: Service {
       return
     }
     try await ServiceGroup(running: services, logger: logger).run()
+  }
+}
+
+/// Runs services as one, so that all of them receive a graceful shutdown at the same time.
+private struct ConcurrentServices: Service {
+  let services: [any Service]
+
+  func run() async throws {
+    try await withThrowingDiscardingTaskGroup { group in
+      for service in services { group.addTask { try await service.run() } }
+    }
   }
 }
 

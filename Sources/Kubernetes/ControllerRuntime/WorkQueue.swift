@@ -65,6 +65,19 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     state.withLock { $0.core.failureCount(for: key) }
   }
 
+  /// Removes and returns the keys that are waiting to be processed, in order, and resets their backoff.
+  package func removeAll() -> [Key] {
+    state.withLock { state in
+      var keys: [Key] = []
+      while let key = state.core.next() {
+        state.core.forget(key)
+        state.core.done(key)
+        keys.append(key)
+      }
+      return keys
+    }
+  }
+
   /// The number of keys waiting to be processed, excluding delayed keys.
   package var count: Int { state.withLock { $0.core.queuedCount } }
 

@@ -5,7 +5,7 @@ extension MetalLBSpeakerService {
   /// Creates the reconciler for layer 2.
   func makeLayer2Reconciler(
     manager: Manager, informers: SpeakerInformers, gossip: SpeakerGossip,
-    core: SpeakerCore, statuses: StatusReconciler, recorder: EventRecorder
+    core: SpeakerCore, statuses: StatusContext, recorder: EventRecorder
   ) -> Layer2Reconciler {
     let events = AnnouncementEventRecorder(
       protocolName: "layer2", node: options.nodeName, metrics: metrics, recorder: recorder,
@@ -21,7 +21,7 @@ extension MetalLBSpeakerService {
   /// Creates the reconciler for BGP, or returns nil if there is no BGP backend. If the backend uses FRR, this
   /// method also adds it to the manager.
   func makeBGPReconciler(
-    manager: Manager, informers: SpeakerInformers, core: SpeakerCore, statuses: StatusReconciler,
+    manager: Manager, informers: SpeakerInformers, core: SpeakerCore, statuses: StatusContext,
     recorder: EventRecorder
   ) -> BGPReconciler? {
     let events = AnnouncementEventRecorder(

@@ -132,8 +132,8 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       options.hasReturnPaths
       ? ReturnPathReconciler(manager: manager, options: options, nftables: nftables, core: core)
       : nil
-    let statuses = StatusReconciler(
-      queue: manager.makeQueue(), client: client, pod: pod,
+    let statuses = StatusContext(
+      client: client, pod: pod,
       ownState: OwnConfigurationState(
         options.configurationStateName, informer: informers.configurationStates), core: core,
       time: time, logger: logger)
@@ -160,7 +160,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       metrics: metrics, fetchProxyStatus: backends.fetchKubeProxySyncStatus)
 
     manager.add(services: layer2.backgroundServices + (bgp?.backgroundServices ?? []))
-    manager.add(statuses, name: "status")
+    manager.add(layer2.statusWriter.reconcilers + (bgp?.statusReconcilers ?? []), name: "status")
     if usesNftables {
       manager.add(services: [
         NftablesSupport.Cleanup(

@@ -14,30 +14,46 @@ import Timekeeping
 @testable import KubernetesClient
 @testable import MetalLBSpeaker
 
-/// Tests the status writer. The manager is not started, so each test dequeues keys itself.
 @Suite(.timeLimit(.minutes(3))) struct NodeStatusWriterTests {
   private typealias Writer = NodeStatusWriter<ServiceL2Status>
 
-  /// A status source that records the reconcile order of its subjects, and can make the write for one subject fail.
+  /// A status source that records its reconciles, and can make writes fail or stall.
   private final class RecordingSource<Object: NodeStatusObject>: NodeStatusSource {
     struct Failure: Error {}
 
-    let subjects = Mutex<[Object.Subject]>([])
-    private let failingWrite: (subject: Object.Subject, status: Object.Status)?
+    private let subjects = Mutex<[Object.Subject]>([])
+    private let recorded = AsyncStream<Void>.makeStream()
+    private let desired: @Sendable (Object.Subject) -> Object.Status?
+    private let stall: Latch?
 
-    init(failingWrite: (subject: Object.Subject, status: Object.Status)? = nil) {
-      self.failingWrite = failingWrite
+    /// The writes for subjects with a status wait for `stall`, and then fail.
+    init(
+      stall: Latch? = nil,
+      desired: @escaping @Sendable (Object.Subject) -> Object.Status? = { _ in nil }
+    ) {
+      self.stall = stall
+      self.desired = desired
     }
 
     func desiredStatus(of subject: Object.Subject) -> NodeStatusWriter<Object>.DesiredStatus {
       subjects.withLock { $0.append(subject) }
-      guard let failingWrite, failingWrite.subject == subject else { return .absent }
-      return .present(failingWrite.status)
+      recorded.continuation.yield()
+      return desired(subject).map { .present($0) } ?? .absent
+    }
+
+    /// Waits for `count` reconciles in total, and returns their subjects.
+    func subjects(atLeast count: Int) async -> [Object.Subject] {
+      var changes = recorded.stream.makeAsyncIterator()
+      while subjects.withLock(\.count) < count, await changes.next() != nil {}
+      return subjects.withLock { $0 }
     }
 
     func lifetime(of subject: Object.Subject) -> StatusLifetime { .pod }
 
-    func mayCreate() async throws -> Bool { throw Failure() }
+    func mayCreate() async throws -> Bool {
+      try await stall?.wait()
+      throw Failure()
+    }
   }
 
   /// A status source that has a status for every Service.
@@ -64,17 +80,30 @@ import Timekeeping
     NamespacedName(namespace: "default", name: "other-\($0)")
   }
 
-  private func makeReconciler(_ options: SpeakerOptions, client: APIClient) throws
-    -> StatusReconciler
+  private func makeManager() -> Manager {
+    Manager(time: TimeSource(clock: clock), logger: Logger(label: "speaker"))
+  }
+
+  private func makeContext(_ fixture: SpeakerFixture, client: APIClient, manager: Manager)
+    -> StatusContext
   {
-    let manager = Manager(time: TimeSource(clock: clock), logger: Logger(label: "speaker"))
-    let (time, logger) = (manager.time, manager.logger)
-    return StatusReconciler(
-      queue: manager.makeQueue(), client: client,
-      pod: CurrentPod("", namespace: options.namespace, client: client),
-      ownState: nil, core: .idle(manager: manager, options: options),
-      time: time,
-      logger: logger)
+    let options = fixture.options(node: fixture.nodes[0])
+    return StatusContext(
+      client: client, pod: CurrentPod("", namespace: options.namespace, client: client),
+      ownState: nil, core: .idle(manager: manager, options: options), time: manager.time,
+      logger: manager.logger)
+  }
+
+  /// Returns a writer that the manager runs, along with its informer.
+  private func addWriter<Object>(
+    of _: Object.Type, to manager: Manager, _ fixture: SpeakerFixture
+  ) -> NodeStatusWriter<Object> {
+    let cache: NodeStatusCache<Object> = makeCache(fixture)
+    let context = makeContext(fixture, client: fixture.client, manager: manager)
+    let writer = NodeStatusWriter(cache, context: context, manager: manager)
+    manager.add(services: [cache.informer])
+    manager.add(writer.reconcilers, name: "status")
+    return writer
   }
 
   private func makeCache<Object>(_ fixture: SpeakerFixture) -> NodeStatusCache<Object> {
@@ -83,8 +112,9 @@ import Timekeeping
       time: .system, logger: Logger(label: "speaker"))
   }
 
-  /// Reconciles keys until none is queued.
-  private func drain(_ reconciler: StatusReconciler) async throws {
+  /// Reconciles one key at a time until none is queued.
+  private func drain(_ reconciler: some Reconciler) async throws {
+    try await reconciler.waitUntilReady()
     while reconciler.queue.count > 0, let key = await reconciler.queue.next() {
       _ = try await reconciler.reconcile(key)
       reconciler.queue.done(key)
@@ -97,17 +127,18 @@ import Timekeeping
     _ fixture: SpeakerFixture
   ) async throws -> APIClient {
     let client = APIClient(configuration: fixture.cluster.configuration).withConnections(.shared)
-    let reconciler = try makeReconciler(fixture.options(node: fixture.nodes[0]), client: client)
+    let manager = makeManager()
+    let context = makeContext(fixture, client: client, manager: manager)
     let cache: NodeStatusCache<ServiceL2Status> = makeCache(fixture)
-    let writer = reconciler.makeWriter(for: cache)
+    let writer = Writer(cache, context: context, manager: manager)
     async let _ = cache.informer.run()
     if isPaused {
-      reconciler.core.started.open()
-      reconciler.core.recordAnnouncementChange()
+      context.core.started.open()
+      context.core.recordAnnouncementChange()
     }
     for service in services { writer.schedule(service) }
     writer.start(source: source)
-    try await drain(reconciler)
+    for reconciler in writer.reconcilers { try await drain(reconciler) }
     return client
   }
 
@@ -139,31 +170,47 @@ import Timekeeping
     }
   }
 
-  @Test func `A failed write is removed from the backlog and retried separately`() async throws {
+  @Test func `A failed write does not block the backlog, and is retried separately`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
-      let reconciler = try makeReconciler(
-        fixture.options(node: fixture.nodes[0]), client: fixture.client)
-      let cache: NodeStatusCache<ServiceL2Status> = makeCache(fixture)
-      let writer = reconciler.makeWriter(for: cache)
-      async let _ = cache.informer.run()
-
-      let status = ServiceL2Status.makeStandbyStatus(
-        for: fixture.service, node: "node1", terms: [:])
-      let source = RecordingSource<ServiceL2Status>(failingWrite: (fixture.service, status))
-      let subjects = [fixture.service] + backlogServices
+      let (manager, failing) = (makeManager(), fixture.service)
+      let writer = addWriter(of: ServiceL2Status.self, to: manager, fixture)
+      let source = RecordingSource<ServiceL2Status> { $0 == failing ? Self.status(of: $0) : nil }
+      let subjects = [failing] + backlogServices
       for subject in subjects { writer.schedule(subject) }
       writer.start(source: source)
-      try await drain(reconciler)
-      #expect(source.subjects.withLock { $0 } == subjects)
+      async let _ = manager.run()
+      #expect(await source.subjects(atLeast: subjects.count).sorted() == subjects.sorted())
 
-      async let _ = reconciler.queue.run()
       await clock.waitForSleepers()
       clock.advance(by: .seconds(1))
-      let key = await reconciler.queue.next()
-      #expect(key?.work as? Writer.WorkItem == .due(fixture.service))
-      writer.schedule(fixture.service)
-      try await drain(reconciler)
-      #expect(source.subjects.withLock { $0 } == subjects + [fixture.service])
+      let retried = await source.subjects(atLeast: subjects.count + 1).dropFirst(subjects.count)
+      #expect(Array(retried) == [failing])
+    }
+  }
+
+  @Test func `A subject is not written by both queues at once`() async throws {
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let (manager, stalled, stall) = (makeManager(), fixture.service, Latch())
+      let cache: NodeStatusCache<ServiceL2Status> = makeCache(fixture)
+      let context = makeContext(fixture, client: fixture.client, manager: manager)
+      let writer = Writer(cache, context: context, manager: manager)
+      let (immediate, backlog) = (writer.reconcilers[0], writer.reconcilers[1])
+      async let _ = cache.informer.run()
+      let source = RecordingSource<ServiceL2Status>(stall: stall) { Self.status(of: $0) }
+      for subject in [stalled] + backlogServices { writer.schedule(subject) }
+      writer.start(source: source)
+      try await drain(immediate)
+      let backlogWrite = Task { try await drain(backlog) }
+      #expect(await source.subjects(atLeast: 1) == [stalled])
+
+      writer.schedule(stalled)
+      try await drain(immediate)
+      #expect(await source.subjects(atLeast: 1) == [stalled])
+
+      stall.open()
+      _ = await backlogWrite.result
+      try? await drain(immediate)
+      #expect(await source.subjects(atLeast: 1) == [stalled, stalled])
     }
   }
 
@@ -185,7 +232,9 @@ import Timekeeping
       }
       let requestCount = Atomic(0)
       let client = fixture.client.guardingWrites { requestCount.add(1, ordering: .relaxed) }
-      let writer = try makeReconciler(options, client: client).makeWriter(for: cache)
+      let manager = makeManager()
+      let context = makeContext(fixture, client: client, manager: manager)
+      let writer = Writer(cache, context: context, manager: manager)
       for _ in 0..<2 { _ = try await writer.reconcile(fixture.service, source: StandbySource()) }
       // The writer creates its own object, writes the status, and deletes the old object.
       let count = requestCount.load(ordering: .relaxed)
@@ -195,29 +244,24 @@ import Timekeeping
 
   @Test func `Stalled writes of one kind do not delay another kind`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
-      let reconciler = try makeReconciler(
-        fixture.options(node: fixture.nodes[0]), client: fixture.client)
-      let layer2Cache: NodeStatusCache<ServiceL2Status> = makeCache(fixture)
-      let bgpCache: NodeStatusCache<ServiceBGPStatus> = makeCache(fixture)
-      let layer2 = reconciler.makeWriter(for: layer2Cache)
-      let bgp = reconciler.makeWriter(for: bgpCache)
-      async let _ = layer2Cache.informer.run()
-      async let _ = bgpCache.informer.run()
-      let source = RecordingSource<ServiceL2Status>()
-      layer2.start(source: source)
-      bgp.start(source: RecordingSource<ServiceBGPStatus>())
-      try await drain(reconciler)
+      let manager = makeManager()
+      let layer2 = addWriter(of: ServiceL2Status.self, to: manager, fixture)
+      let bgp = addWriter(of: ServiceBGPStatus.self, to: manager, fixture)
+      let stalled = RecordingSource<ServiceL2Status>(stall: Latch()) { Self.status(of: $0) }
+      let source = RecordingSource<ServiceBGPStatus>()
+      for subject in backlogServices.prefix(8) { layer2.schedule(subject) }
+      layer2.start(source: stalled)
+      bgp.start(source: source)
+      async let _ = manager.run()
+      _ = await stalled.subjects(atLeast: 4)
 
-      // Simulate stalled writes by dequeuing keys and never marking them as done.
-      for subject in backlogServices { bgp.schedule(subject) }
-      #expect(reconciler.queue.count == StatusReconciler.workersPerPriority)
-      while reconciler.queue.count > 0 { _ = await reconciler.queue.next() }
-
-      layer2.schedule(fixture.service)
-      let key = try #require(await reconciler.queue.next())
-      #expect(key.work as? Writer.WorkItem == .write(.immediate, worker: 0))
-      _ = try await reconciler.reconcile(key)
-      #expect(source.subjects.withLock { $0 } == [fixture.service])
+      bgp.schedule(fixture.service)
+      #expect(await source.subjects(atLeast: 1) == [fixture.service])
+      #expect(await stalled.subjects(atLeast: 4).count == 4)
     }
+  }
+
+  private static func status(of service: NamespacedName) -> ServiceL2Status.Status {
+    ServiceL2Status.makeStandbyStatus(for: service, node: "node1", terms: [:])
   }
 }

@@ -82,7 +82,7 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
   /// - Parameter connections: Returns this node's TCP connections.
   init(
     manager: Manager, backend: any BGPBackend, bfdDaemon: BFDDaemon?, options: SpeakerOptions,
-    client: APIClient, informers: SpeakerInformers, core: SpeakerCore, statuses: StatusReconciler,
+    client: APIClient, informers: SpeakerInformers, core: SpeakerCore, statuses: StatusContext,
     events: AnnouncementEventRecorder,
     connections: @escaping @Sendable () -> KernelConnections
   ) {
@@ -103,7 +103,7 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
 
     serviceStatusCache = NodeStatusCache(
       of: .ownNode, options: options, client: client, time: time, logger: manager.logger)
-    serviceStatusWriter = statuses.makeWriter(for: serviceStatusCache)
+    serviceStatusWriter = NodeStatusWriter(serviceStatusCache, context: statuses, manager: manager)
     if backend.writesSessionStates {
       sessionStateCache = nil
       sessionStateWriter = nil
@@ -112,7 +112,7 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
       let sessionCache = NodeStatusCache<BGPSessionState>(
         of: .ownNode, options: options, client: client, time: time, logger: manager.logger)
       sessionStateCache = sessionCache
-      sessionStateWriter = statuses.makeWriter(for: sessionCache)
+      sessionStateWriter = NodeStatusWriter(sessionCache, context: statuses, manager: manager)
       statusInformers = [sessionCache.informer, serviceStatusCache.informer]
     }
   }
@@ -134,6 +134,10 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
       if count > 0 { return .requeue(after: .seconds(10)) }
     }
     return .done
+  }
+
+  var statusReconcilers: [any Reconciler] {
+    serviceStatusWriter.reconcilers + (sessionStateWriter?.reconcilers ?? [])
   }
 
   /// Whether the backend has all peers and routes, so that the previous speaker's status objects may be deleted.

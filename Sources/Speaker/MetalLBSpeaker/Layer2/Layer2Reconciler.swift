@@ -54,7 +54,7 @@ final class Layer2Reconciler: Reconciler {
   init(
     manager: Manager, backend: any Layer2Backend, options: SpeakerOptions, client: APIClient,
     informers: SpeakerInformers, gossip: SpeakerGossip, core: SpeakerCore,
-    statuses: StatusReconciler, events: AnnouncementEventRecorder, metrics: any MetricsFactory,
+    statuses: StatusContext, events: AnnouncementEventRecorder, metrics: any MetricsFactory,
     runProbe: @escaping TCPProbe.Runner
   ) {
     self.backend = backend
@@ -66,7 +66,7 @@ final class Layer2Reconciler: Reconciler {
     (node, queue, time) = (options.nodeName, manager.makeQueue(), manager.time)
     statusCache = NodeStatusCache(
       of: .allNodes, options: options, client: client, time: time, logger: manager.logger)
-    statusWriter = statuses.makeWriter(for: statusCache)
+    statusWriter = NodeStatusWriter(statusCache, context: statuses, manager: manager)
     moveHistory = Mutex(Layer2MoveHistory(startTime: time.wallClock))
     statusCache.informer.onChange { [self] in handleStatusChange($0) }
     statusCache.informer.onReadabilityChange { [self] in checkStatusAccess() }

@@ -1,7 +1,5 @@
 import Announcement
 import ControllerRuntime
-import DequeModule
-import ErrorText
 import KubernetesAPI
 import KubernetesClient
 import Logging
@@ -59,72 +57,34 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case checkLater
   }
 
-  /// The priority class of a write. Each priority has a separate queue and workers.
-  enum WritePriority: Hashable, Sendable {
-    case immediate
-    /// The priority for bulk writes, which pauses while announcements are changing.
-    case backlog
-  }
+  /// The workers of one of the two queues.
+  private struct Workers: Reconciler {
+    let writer: NodeStatusWriter
+    let queue: WorkQueue<Object.Subject>
+    let concurrency = ReconcileConcurrency(workers: 4, executor: EventLoopTaskExecutor.shared)
 
-  /// The work items that this writer adds to the ``StatusReconciler`` queue.
-  enum WorkItem: Hashable, Sendable {
-    /// Waits for the cache, and then starts writing.
-    case start
-    /// Schedules a subject once its delay has passed.
-    case due(Object.Subject)
-    /// Writes the subjects in a queue, oldest first. There is one work item per worker, which limits the queue's
-    /// concurrency.
-    case write(WritePriority, worker: Int)
-  }
-
-  /// A first-in, first-out queue without duplicates.
-  private struct SubjectQueue {
-    private(set) var subjects = Deque<Object.Subject>()
-    private var queuedSubjects: Set<Object.Subject> = []
-
-    mutating func append(_ subject: Object.Subject) {
-      if queuedSubjects.insert(subject).inserted { subjects.append(subject) }
+    func waitUntilReady() async throws {
+      try await writer.started.wait()
+      try await writer.context.ownState?.wait(time: writer.context.time)
+      try await writer.cache.informer.waitForSync()
     }
 
-    mutating func popFirst() -> Object.Subject? {
-      guard let subject = subjects.popFirst() else { return nil }
-      queuedSubjects.remove(subject)
-      // Replace the empty queue to free its storage, which may have grown to thousands of subjects.
-      if subjects.isEmpty { self = SubjectQueue() }
-      return subject
+    func reconcile(_ subject: Object.Subject) async throws -> ReconcileResult {
+      try await writer.process(subject, isBacklog: queue === writer.backlog)
+      // Subjects that need no request would otherwise hold up the thread that serves all API connections.
+      await Task.yield()
+      return .done
     }
   }
 
   private struct State {
     var source: (any NodeStatusSource<Object>)?
-    var isStarted = false
-    var immediateQueue = SubjectQueue()
-    var backlog = SubjectQueue()
-    /// The subjects that are being written, and whether each must be written again afterward.
+    /// The subjects that are being written, and whether the other queue has delivered each of them in the meantime.
     var needsRewriteByActiveSubject: [Object.Subject: Bool] = [:]
-    /// The number of consecutive failures of each subject.
-    var failureCounts: [Object.Subject: Int] = [:]
     /// The writes that are not yet reflected in the informer's cache.
     var pendingWrites = PendingWrites<NamespacedName, Object>()
     /// The last result that the source was notified of: whether writes are permitted.
     var hasAccess: Bool?
-
-    /// Moves all subjects to the backlog if too many are waiting, and returns whether it did.
-    mutating func divertToBacklog() -> Bool {
-      guard immediateQueue.subjects.count > AnnouncementBurst.backlogThreshold else { return false }
-      while let subject = immediateQueue.popFirst() { backlog.append(subject) }
-      return true
-    }
-
-    /// Dequeues the oldest subject in a queue and marks it as active. Skips subjects that another worker is writing.
-    mutating func beginWrite(priority: WritePriority) -> Object.Subject? {
-      while let subject = priority == .immediate ? immediateQueue.popFirst() : backlog.popFirst() {
-        let isActive = needsRewriteByActiveSubject[subject] != nil
-        needsRewriteByActiveSubject[subject] = isActive
-        if !isActive { return subject }
-      }
-      return nil
-    }
   }
 
   /// The retry delay after an update fails because another client changed or deleted the object.
@@ -134,25 +94,25 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private static var recreationDelay: Duration { .seconds(5) }
   /// The interval for rechecking an object that may have to be deleted later, or whose CRD is not installed.
   private static var recheckInterval: Duration { .seconds(30) }
-  /// The retry backoff for a subject whose writes keep failing.
-  private static var backoff: Backoff {
-    Backoff(initial: .milliseconds(5), cap: .seconds(30), jitter: 0)
-  }
   /// The interval at which a paused backlog checks whether it may continue.
   private static var backlogPollInterval: Duration { .milliseconds(100) }
 
   private let cache: NodeStatusCache<Object>
-  private let reconciler: StatusReconciler
+  private let context: StatusContext
+  private let queue: WorkQueue<Object.Subject>
+  private let backlog: WorkQueue<Object.Subject>
+  private let started = Latch()
   private let permission: PermissionBackoff
   private let state = Mutex(State())
 
-  init(_ cache: NodeStatusCache<Object>, reconciler: StatusReconciler) {
+  init(_ cache: NodeStatusCache<Object>, context: StatusContext, manager: Manager) {
     self.cache = cache
-    self.reconciler = reconciler
+    self.context = context
+    (queue, backlog) = (manager.makeQueue(), manager.makeQueue())
     permission = PermissionBackoff(
       warning:
         "not permitted to write \(Object.resource.kind) resources; announcements are still logged",
-      time: reconciler.time, logger: reconciler.logger)
+      time: context.time, logger: context.logger)
     cache.informer.skipOwnWrites(
       lastWrite: { [self] name in state.withLock { $0.pendingWrites.lastWrite(of: name) } },
       // Never pause this watch. HTTP/2 keeps receiving, and each unread event would retain a whole receive buffer.
@@ -181,27 +141,19 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   // MARK: Scheduling
 
+  /// The reconcilers to add to the manager. Each has its own workers, so slow writes of one kind never delay another kind.
+  var reconcilers: [any Reconciler] { [queue, backlog].map { Workers(writer: self, queue: $0) } }
+
   /// Starts writing status objects. Call this after the initial sync. Announcements must come first, because client
   /// traffic depends on them.
   func start(source: any NodeStatusSource<Object>) {
     state.withLock { $0.source = source }
-    reconciler.queue.add(queueKey(for: .start))
+    started.open()
   }
 
   /// Queues a status update for a Service or BGP session.
   func schedule(_ subject: Object.Subject, after delay: Duration = .zero) {
-    guard delay <= .zero else {
-      return reconciler.queue.add(queueKey(for: .due(subject)), after: delay)
-    }
-    let workerCount = state.withLock { state in
-      state.immediateQueue.append(subject)
-      let waiting = state.immediateQueue.subjects.count
-      // Workers continue until their queue is empty, so only the first subjects have to wake them.
-      guard state.isStarted, waiting <= StatusReconciler.workersPerPriority else { return 0 }
-      let busy = state.needsRewriteByActiveSubject.count
-      return min(waiting + busy, StatusReconciler.workersPerPriority)
-    }
-    wakeWorkers(for: .immediate, count: workerCount)
+    queue.add(subject, after: delay)
   }
 
   /// Queues an update for each subject for which this node has an object. Call this when what was unknown may have become
@@ -212,81 +164,33 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     }
   }
 
-  private func wakeWorkers(
-    for priority: WritePriority, count: Int = StatusReconciler.workersPerPriority
-  ) {
-    for worker in 0..<count {
-      reconciler.queue.add(queueKey(for: .write(priority, worker: worker)))
+  /// Reconciles a subject from one of the queues, or moves it to the backlog if too many are waiting.
+  private func process(_ subject: Object.Subject, isBacklog: Bool) async throws {
+    guard isBacklog || queue.count < AnnouncementBurst.backlogThreshold else {
+      for waiting in [subject] + queue.removeAll() { backlog.add(waiting) }
+      return
     }
-  }
-
-  private func queueKey(for work: WorkItem) -> StatusReconciler.Key {
-    StatusReconciler.Key(work: work) { try await self.perform(work) }
-  }
-
-  private func perform(_ work: WorkItem) async throws -> ReconcileResult {
-    switch work {
-    case .start:
-      try await cancelWhenGracefulShutdown { [cache, reconciler] in
-        try await reconciler.ownState?.wait(time: reconciler.time)
-        try await cache.informer.waitForSync()
-      }
-      state.withLock { $0.isStarted = true }
-      wakeWorkers(for: .immediate)
-    case .due(let subject): schedule(subject)
-    case .write(let priority, _):
-      try await drainQueue(priority)
+    while isBacklog, context.core.shouldPauseBacklogs, !Task.isShuttingDownGracefully {
+      try await context.time.sleep(for: Self.backlogPollInterval)
     }
-    return .done
-  }
-
-  /// Writes the subjects in a queue until it is empty or the speaker shuts down. Throws `CancellationError`.
-  private func drainQueue(_ priority: WritePriority) async throws {
-    while !Task.isShuttingDownGracefully {
-      try Task.checkCancellation()
-      if state.withLock({ $0.divertToBacklog() }) { wakeWorkers(for: .backlog) }
-      if priority == .backlog, reconciler.core.shouldPauseBacklogs {
-        try await reconciler.time.sleep(for: Self.backlogPollInterval)
-        continue
-      }
-      guard let source = state.withLock({ $0.source }),
-        let subject = state.withLock({ $0.beginWrite(priority: priority) })
-      else { return }
-      try await process(subject, source: source)
-      // Subjects that need no request would otherwise hold up the thread that serves all API connections.
-      await Task.yield()
-    }
-  }
-
-  /// Reconciles an active subject. Each subject has its own retry backoff, so a failure does not block the queue.
-  /// Throws `CancellationError`.
-  private func process(_ subject: Object.Subject, source: any NodeStatusSource<Object>) async throws
-  {
+    guard !Task.isShuttingDownGracefully, let source = beginWrite(of: subject) else { return }
     defer {
       let isOutdated = state.withLock {
         $0.needsRewriteByActiveSubject.removeValue(forKey: subject)
       }
       if isOutdated == true { schedule(subject) }
     }
-    do {
-      let result = try await reconcile(subject, source: source)
-      state.withLock { $0.failureCounts[subject] = nil }
-      if case .requeue(let delay) = result { schedule(subject, after: delay) }
-    } catch let error where !(error is CancellationError) {
-      let failures = state.withLock { state in
-        state.failureCounts[subject, default: 0] += 1
-        return state.failureCounts[subject, default: 0]
-      }
-      var generator = SystemRandomNumberGenerator()
-      let delay = max(
-        Self.backoff.delay(afterFailures: failures, using: &generator), error.retryDelay)
-      reconciler.logger.warning(
-        "reconcile failed",
-        metadata: [
-          "controller": "status", "key": "\(subject)", LogKey.error: "\(error.plainText)",
-          "retryIn": "\(delay)",
-        ])
+    if case .requeue(let delay) = try await reconcile(subject, source: source) {
       schedule(subject, after: delay)
+    }
+  }
+
+  /// Marks a subject as active and returns the source. Returns nil if a worker of the other queue is writing the subject.
+  private func beginWrite(of subject: Object.Subject) -> (any NodeStatusSource<Object>)? {
+    state.withLock { state in
+      let isActive = state.needsRewriteByActiveSubject[subject] != nil
+      state.needsRewriteByActiveSubject[subject] = isActive
+      return isActive ? nil : state.source
     }
   }
 
@@ -321,7 +225,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private func write(
     _ status: Object.Status, for subject: Object.Subject, source: any NodeStatusSource<Object>
   ) async throws -> ReconcileResult {
-    let owners = try await reconciler.owners(for: source.lifetime(of: subject))
+    let owners = try await context.owners(for: source.lifetime(of: subject))
     let (own, others) = objects(for: subject)
     // Do not reuse an object owned by an earlier Pod, because Kubernetes garbage-collects it with that Pod.
     let usable = own.filter { object in
@@ -376,8 +280,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   /// A backlog uses its own connections, which take less CPU time per request and close after an idle minute.
   private var client: APIClient {
-    let hasBacklog = state.withLock { !$0.backlog.subjects.isEmpty }
-    return hasBacklog ? reconciler.client.withConnections(.dedicated) : reconciler.client
+    backlog.count > 0 ? context.client.withConnections(.dedicated) : context.client
   }
 
   private func create(_ subject: Object.Subject, owner: OwnerReference?) async throws -> Object {
