@@ -149,7 +149,7 @@ let groups: [[Target]] = [
         "HTTPServing",
         [
           "ErrorText", "Timekeeping", "KubernetesAPI", "KubernetesClient", "PrometheusMetrics",
-          httpTypes, hummingbirdCore,
+          coreMetrics, httpTypes, hummingbirdCore,
           hummingbirdTLS, logging, nioCore, nioPosix, nioSSL, serviceLifecycle, "Cryptography",
         ]),
       shell(
@@ -431,7 +431,7 @@ let groups: [[Target]] = [
       tests(
         "OperatorRendering",
         [
-          "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "Packaging", "PrometheusMetrics",
+          "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "Packaging",
           "GoldenFiles", subprocess,
         ], exclude: ["Golden", "Monitoring", "Recordings"]),
       tests(
@@ -455,7 +455,7 @@ let groups: [[Target]] = [
       pure(
         "ClusterModel",
         [
-          "Announcement", "ClusterConfiguration", "IPAllocation", "KubernetesAPI", "Membership",
+          "Announcement", "ClusterConfiguration", "IPAllocation", "KubernetesAPI",
           "MetalLBAPI", "NetworkAddresses", "OperatorRendering", "ServiceAssignment",
         ]),
       pure(
@@ -663,7 +663,8 @@ let groups: [[Target]] = [
         "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
         "GoldenFiles", "MetalLBController", "MetalLBOperator", "OperatorRendering", "WebhookServer",
         "WebhookTesting", "ClusterConfiguration", "ConfigurationWatch", "PrometheusMetrics",
-        "ControllerRuntime", "ServiceAssignment", "Packaging", "metallb", subprocess,
+        "ControllerRuntime", "ServiceAssignment", "Packaging", "HTTPServing", "MetalLBSpeaker",
+        "metallb", subprocess,
       ],
       path: "Tests/DocumentationTests", swiftSettings: settings),
   ],

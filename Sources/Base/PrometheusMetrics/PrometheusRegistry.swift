@@ -26,7 +26,10 @@ package final class PrometheusRegistry: Sendable {
 
   private let families = Mutex<[String: Family]>([:])
 
-  package init() {}
+  /// - Parameter help: Tables of HELP texts by metric name.
+  package init(help: [[String: String]] = []) {
+    for (name, text) in help.joined() { describe(name, help: text) }
+  }
 
   /// The default histogram bucket bounds, from 1 ms to 10 s. Use ``describe(_:help:buckets:)`` to override them.
   package static let defaultBuckets = [

@@ -5,6 +5,7 @@ package import KubernetesAPI
 import KubernetesClient
 import KubernetesYAML
 package import MetalLBAPI
+import OperatorRendering
 
 extension ClusterSnapshot {
   /// - Throws: An error if the API server is unreachable or rejects the user's credentials.

@@ -80,7 +80,7 @@ struct ControllerCommand: AsyncParsableCommand {
     let client = try makeClient(component: "controller", kubeconfig: process.kubeconfig)
     let options = options(namespace: effectiveNamespace(namespace, client: client))
     let servesWebhooks = options.webhookMode != .disabled
-    let registry = PrometheusRegistry.withHelpTexts()
+    let registry = PrometheusRegistry(help: MetalLBControllerService.metricHelp)
     let readiness = Readiness(["controller"] + (servesWebhooks ? WebhookService.Check.all : []))
     let controller = MetalLBControllerService(
       options: options, client: client, metrics: registry, logger: logger

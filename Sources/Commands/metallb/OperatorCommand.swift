@@ -67,7 +67,7 @@ struct OperatorCommand: AsyncParsableCommand {
     }
     let environment = try OperatorEnvironment(variables: CommandEnvironment.variables)
     let client = try makeClient(component: "operator", kubeconfig: kubeconfig)
-    let registry = PrometheusRegistry.withHelpTexts()
+    let registry = PrometheusRegistry(help: [Operator.metricHelp])
     var options = OperatorOptions(
       environment: environment, usesLeaderElection: enableLeaderElection, identity: identity)
     options.reconcile.restartsWebhookServers = restartsWebhookServers

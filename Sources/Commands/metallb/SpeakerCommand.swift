@@ -116,7 +116,7 @@ struct SpeakerCommand: AsyncParsableCommand {
     options.hasReturnPaths = state(of: ExtensionVariable.returnPaths) == .enabled
     options.drainOn = DrainTrigger.parse(environment(ExtensionVariable.drainOn))
     options.returnPaths = try returnPathSettings()
-    let registry = PrometheusRegistry.withHelpTexts()
+    let registry = PrometheusRegistry(help: MetalLBSpeakerService.metricHelp)
     let readiness = Readiness(MetalLBSpeakerService.ReadinessCheck.allCases.map(\.rawValue))
     let speaker = try MetalLBSpeakerService(
       options: options, client: client, metrics: registry, logger: logger

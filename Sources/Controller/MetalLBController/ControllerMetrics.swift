@@ -1,3 +1,4 @@
+import ConfigurationWatch
 import CoreMetrics
 import IPAllocation
 import KubernetesAPI
@@ -119,4 +120,22 @@ final class ControllerMetrics: Sendable {
       for gauge in [total, totalIPv4, totalIPv6, inUse, inUseIPv4, inUseIPv6] { gauge.destroy() }
     }
   }
+}
+
+extension MetalLBControllerService {
+  /// The HELP text of every metric family. Families that also exist upstream use upstream's text.
+  package static let metricHelp = [ownMetricHelp, ClientMetricHelp.texts]
+
+  private static let ownMetricHelp = [
+    "metallb_floating_ip_calls_total": "Number of calls to floating IP hooks, by result.",
+    "metallb_node_failure_pods_total":
+      "Number of Pods on failed nodes that the controller has marked as not ready.",
+    "metallb_allocator_services_waiting": "Number of LoadBalancer Services that have no address",
+    "metallb_allocator_addresses_total": "Number of usable IP addresses, per pool",
+    "metallb_allocator_ipv4_addresses_total": "Number of usable IPv4 addresses, per pool",
+    "metallb_allocator_ipv6_addresses_total": "Number of usable IPv6 addresses, per pool",
+    "metallb_allocator_addresses_in_use_total": "Number of IP addresses in use, per pool",
+    "metallb_allocator_ipv4_addresses_in_use_total": "Number of IPv4 addresses in use, per pool",
+    "metallb_allocator_ipv6_addresses_in_use_total": "Number of IPv6 addresses in use, per pool",
+  ]
 }

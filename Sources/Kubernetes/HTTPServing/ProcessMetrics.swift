@@ -1,8 +1,20 @@
+import CoreMetrics
 import Glibc
 import PrometheusMetrics
 
 /// The standard `process_*` metrics of Prometheus client libraries, read from `/proc` (see `proc_pid_stat(5)`).
 package enum ProcessMetrics {
+  /// The HELP text of every metric family.
+  package static let help = [
+    "process_cpu_seconds_total": "Total user and system CPU time spent in seconds.",
+    "process_max_fds": "Maximum number of open file descriptors.",
+    "process_open_fds": "Number of open file descriptors.",
+    "process_resident_memory_bytes": "Resident memory size in bytes.",
+    "process_start_time_seconds": "Start time of the process since unix epoch in seconds.",
+    "process_virtual_memory_bytes": "Virtual memory size in bytes.",
+    "process_virtual_memory_max_bytes": "Maximum amount of virtual memory available in bytes.",
+  ]
+
   private static let ticksPerSecond = Double(sysconf(Int32(_SC_CLK_TCK)))
 
   /// The Unix time of the last boot. It is computed only once, so that setting the clock does not look like a restart.
@@ -22,7 +34,15 @@ package enum ProcessMetrics {
     values["process_virtual_memory_max_bytes"] = softLimit(on: RLIMIT_AS)
     values["process_open_fds"] = openDescriptorCount().map { Double($0) }
     values["process_max_fds"] = softLimit(on: RLIMIT_NOFILE)
-    return PrometheusRegistry.render(values)
+    let registry = PrometheusRegistry(help: [help])
+    for (name, value) in values {
+      if name.hasSuffix("_total") {
+        registry.makeFloatingPointCounter(label: name, dimensions: []).increment(by: value)
+      } else {
+        registry.makeMeter(label: name, dimensions: []).set(value)
+      }
+    }
+    return registry.render()
   }
 
   /// Returns the numeric fields of `/proc/self/stat` by their position, which starts at 1.

@@ -31,3 +31,14 @@ struct OperatorMetrics: Sendable {
     ).increment()
   }
 }
+
+extension Operator {
+  /// The HELP text of every metric family.
+  package static let metricHelp = [
+    "metallb_operator_degraded_bool":
+      "1 if this operator replica reports the MetalLB resource as Degraded, 0 otherwise.",
+    "metallb_operator_leader_bool": "1 if this operator replica is the leader, 0 otherwise.",
+    "metallb_operator_reconciles_total":
+      "Number of operator reconciliations, by target and result.",
+  ]
+}

@@ -49,7 +49,11 @@ package struct MemberlistParameters: Hashable, Sendable {
   ///
   /// The timeout avoids a failover during a short outage. Short outages are more common than crashes, and moving an
   /// address resets its connections. Gossip that is tuned to be faster can declare the node dead first.
-  package var unreachableTimeout = OwnershipTiming.toleratedOutage
+  package var unreachableTimeout = MemberlistParameters.defaultUnreachableTimeout
+
+  package static let defaultUnreachableTimeout = Duration.seconds(3)
+  /// How long a member's speaker may be down while its node responds. This is not part of the protocol.
+  package static let restartTimeout = Duration.seconds(30)
 
   /// The earliest time at which gossip alone declares a silent member dead, in a cluster of up to 10 members: one
   /// failed probe and a suspicion. Without probes, gossip never does, which a year approximates.

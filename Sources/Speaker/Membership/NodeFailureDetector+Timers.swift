@@ -18,7 +18,7 @@ extension NodeFailureDetector {
     let end: ContinuousClock.Instant? =
       switch node.state {
       case .present: nil
-      case .speakerDown(let since): since + OwnershipTiming.restartTimeout
+      case .speakerDown(let since): since + MemberlistParameters.restartTimeout
       case .speakerGone(let since): since + retentionPeriod
       case .dead(_, let detectedAt): detectedAt + retentionPeriod
       }
@@ -77,7 +77,7 @@ extension NodeFailureDetector {
   private mutating func advance(_ name: String, now: ContinuousClock.Instant) {
     guard let node = nodes[name] else { return }
     switch node.state {
-    case .speakerDown(let since) where now - since >= OwnershipTiming.restartTimeout:
+    case .speakerDown(let since) where now - since >= MemberlistParameters.restartTimeout:
       nodes[name]?.nextProbeTime = nil
       transition(name, to: .speakerGone(since: now), now: now)
     case .speakerGone(let since) where now - since >= Self.retentionPeriod: return removeNode(name)

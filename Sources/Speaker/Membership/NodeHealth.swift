@@ -13,7 +13,7 @@ package enum KernelProbeResult: Sendable, Hashable {
 /// | Gossip | Kernel | Health |
 /// |---|---|---|
 /// | left, missed a heartbeat, or dead | responds | ``speakerDown(since:)`` |
-/// | the same, for longer than ``OwnershipTiming/restartTimeout`` or repeatedly | responds | ``speakerGone`` |
+/// | the same, for longer than ``MemberlistParameters/restartTimeout`` or repeatedly | responds | ``speakerGone`` |
 /// | missed a heartbeat | does not respond | ``dead(since:)`` |
 /// | any | does not respond to routine probes either, or was never probed | unknown |
 package enum NodeHealth: Sendable, Hashable {

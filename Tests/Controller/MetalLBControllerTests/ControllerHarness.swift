@@ -16,7 +16,7 @@ import Synchronization
 struct ControllerHarness: Sendable {
   let cluster: TestCluster
   let loadBalancerClass: String
-  let metrics = PrometheusRegistry.withHelpTexts()
+  let metrics = PrometheusRegistry(help: MetalLBControllerService.metricHelp)
 
   var client: APIClient { cluster.client }
 

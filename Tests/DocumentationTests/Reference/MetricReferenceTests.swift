@@ -1,4 +1,7 @@
-import PrometheusMetrics
+import HTTPServing
+import MetalLBController
+import MetalLBOperator
+import MetalLBSpeaker
 import Testing
 
 @Suite struct MetricReferenceTests {
@@ -193,9 +196,14 @@ import Testing
   ]
 
   private static let metrics = sections.flatMap(\.metrics)
+  private static let help =
+    (MetalLBControllerService.metricHelp + MetalLBSpeakerService.metricHelp
+    + [Operator.metricHelp, ProcessMetrics.help]).reduce(into: [String: String]()) {
+      $0.merge($1) { first, _ in first }
+    }
 
   @Test func `Every metric in the source code is described, with its type`() throws {
-    #expect(Self.metrics.map(\.name).sorted() == MetricHelp.texts.keys.sorted())
+    #expect(Self.metrics.map(\.name).sorted() == Self.help.keys.sorted())
     let types = ["Counter": "counter", "Gauge": "gauge", "Timer": "histogram"]
     var found = 0
     for file in try SourceFile.all(containing: "\"metallb_") {
@@ -230,7 +238,7 @@ import Testing
       page.add(section.introduction)
       for metric in section.metrics {
         let help = ReferencePage.markdown(
-          try #require(Self.descriptionOverrides[metric.name] ?? MetricHelp.texts[metric.name]))
+          try #require(Self.descriptionOverrides[metric.name] ?? Self.help[metric.name]))
         let labels = metric.labels.map { "`\($0)`" }.joined(separator: ", ")
         let facts =
           labels.isEmpty

@@ -20,7 +20,7 @@ struct OperatorFixture {
   let cluster: TestCluster
   let writeCounter = WriteCounter()
   /// The registry to which all operators started by this fixture report their metrics.
-  let metrics = PrometheusRegistry.withHelpTexts()
+  let metrics = PrometheusRegistry(help: [Operator.metricHelp])
   /// How long Pods must be missing before the operator reports why.
   var podDiagnosisInterval = Duration.seconds(10)
   var platformScanInterval = Duration.seconds(600)

@@ -2,7 +2,6 @@ import Foundation
 import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
-import PrometheusMetrics
 import Subprocess
 import Testing
 
@@ -109,10 +108,13 @@ import Testing
     #expect(alerts.count == 23)
     let expressions =
       try Self.dashboardExpressions() + alerts.compactMap { $0["expr"]?.stringValue }
+    // `MetricReferenceTests` checks that this page lists exactly the exported metrics.
+    let page = Self.fixturesDirectory.appending(path: "../../../../docs/reference/metrics.md")
+    let reference = try String(contentsOf: page.standardized, encoding: .utf8)
     for expression in expressions {
       for match in expression.matches(of: /\b(?:metallb|process)_\w+/) {
         let name = String(match.output).replacing(/_bucket$/, with: "")
-        #expect(MetricHelp.texts[name] != nil, "\(name) in \(expression)")
+        #expect(reference.contains("- **`\(name)`**"), "\(name) in \(expression)")
       }
     }
   }

@@ -51,7 +51,8 @@ import Timekeeping
     let options = SpeakerOptions(namespace: "metallb-system", nodeName: "node1")
     let client = APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
     let speaker = MetalLBSpeakerService(
-      options: options, client: client, metrics: PrometheusRegistry.withHelpTexts(),
+      options: options, client: client,
+      metrics: PrometheusRegistry(help: MetalLBSpeakerService.metricHelp),
       backends: SpeakerBackends(layer2: FakeLayer2Daemon()), time: time, logger: logger)
     let recorder = EventRecorder(
       client: client, component: "speaker", host: options.nodeName, time: time, logger: logger)

@@ -91,7 +91,7 @@ extension SpeakerFixture {
   ) async throws {
     var options = options(node: node)
     change(&options)
-    let registry = PrometheusRegistry.withHelpTexts()
+    let registry = PrometheusRegistry(help: MetalLBSpeakerService.metricHelp)
     let checks = ReadinessCheckRecorder()
     var backends = SpeakerBackends(layer2: announcer)
     (backends.bgp, backends.readConnections) = (bgp, connections)

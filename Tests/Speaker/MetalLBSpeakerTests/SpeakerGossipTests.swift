@@ -228,7 +228,7 @@ import Testing
     _ fixture: SpeakerFixture, _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
     let announcer = FakeLayer2Daemon()
-    let registry = PrometheusRegistry.withHelpTexts()
+    let registry = PrometheusRegistry(help: MetalLBSpeakerService.metricHelp)
     let checks = ReadinessCheckRecorder()
     var options = fixture.options(node: fixture.nodes[0])
     options.gossip = try hosts.options(forSpeaker: 0)

@@ -1,4 +1,4 @@
-import Membership
+import Announcement
 package import KubernetesAPI
 
 /// Distinguishes a Pod that is being replaced from a Pod that fails.

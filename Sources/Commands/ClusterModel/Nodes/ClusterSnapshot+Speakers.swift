@@ -1,6 +1,5 @@
 package import Announcement
 package import KubernetesAPI
-import Membership
 import MetalLBAPI
 
 /// The state of a node's speaker Pod.

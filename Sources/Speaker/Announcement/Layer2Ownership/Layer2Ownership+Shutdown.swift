@@ -1,6 +1,6 @@
 import CompactCollections
 package import KubernetesAPI
-package import Layer2
+import Layer2
 package import NetworkAddresses
 
 extension Layer2Ownership {

@@ -1,4 +1,3 @@
-import Membership
 import NetworkAddresses
 
 /// Tracks which other nodes answer for this node's addresses on the link, so that only one owner remains when gossip

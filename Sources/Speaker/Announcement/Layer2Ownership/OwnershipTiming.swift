@@ -1,6 +1,14 @@
-package import Membership
+import Membership
 
-extension OwnershipTiming {
+/// The durations on which several parts of layer 2 ownership must agree. `OwnershipTimingTests` checks the relations
+/// between them.
+package enum OwnershipTiming {
+  /// How long a speaker may take to restart. Until then, its node keeps its addresses and its place in connection
+  /// handover, and the commands report no problem.
+  package static let restartTimeout = MemberlistParameters.restartTimeout
+  /// The longest outage of a node that moves no address, with the default gossip settings.
+  package static let toleratedOutage = MemberlistParameters.defaultUnreachableTimeout
+
   // MARK: Startup and probes
 
   /// How long a new speaker waits for the speakers that are about to start.

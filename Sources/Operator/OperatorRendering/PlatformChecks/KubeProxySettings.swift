@@ -1,4 +1,5 @@
 package import KubernetesAPI
+import KubernetesYAML
 
 /// The settings in the ConfigMap `kube-system/kube-proxy` that affect layer 2 announcements.
 package struct KubeProxySettings: Sendable, Hashable {
