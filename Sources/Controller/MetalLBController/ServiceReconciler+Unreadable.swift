@@ -24,9 +24,8 @@ extension ServiceReconciler {
       guard state.convergence.isConfigured else { return }
       let previous = exchange(&state.unreadableServices, with: [])
       withholdAddressesOfUndecodableServices(in: &state)
-      state.convergence.now = time.wallClock
       for name in previous.subtracting(state.unreadableServices) {
-        state.convergence.renewRetention(of: name)
+        state.convergence.renewRetention(of: name, now: time.wallClock)
         queue.add(.service(name))
       }
     }
@@ -36,7 +35,7 @@ extension ServiceReconciler {
     for object in services.undecodableObjects {
       state.unreadableServices.insert(object.key)
       state.convergence.withholdAddresses(object.encoded.ingressIPs, ofUnreadable: object.metadata)
-      state.convergence.renewRetention(of: object.key)
+      state.convergence.renewRetention(of: object.key, now: time.wallClock)
     }
   }
 
@@ -54,12 +53,12 @@ extension ServiceReconciler {
     }
     let withdrawn = state.convergence.restoreRetentions(
       RetainedAddresses.entries(of: configMaps.partial.first),
-      withdrawsClaims: state.retentionRecord == .awaited
+      withdrawsClaims: state.retentionRecord == .awaited, now: time.wallClock
     ).map(\.namespacedName)
     state.retentionRecord = .restored
     guard !withdrawn.isEmpty else { return }
     let waiting = withdrawn.compactMap { services.lookup($0).ifPresent }
-    state.convergence.adopt(waiting.map { state.latestVersion(of: $0) })
+    state.convergence.adopt(waiting.map { state.latestVersion(of: $0) }, now: time.wallClock)
     for name in withdrawn { queue.add(.service(name)) }
   }
 

@@ -152,15 +152,14 @@ final class ServiceReconciler: Reconciler {
     let (lostClaims, unsettled) = state.withLock { state in
       let pools = assessment.configuration.pools
       state.bgpPoolNames = Set(pools.filter { !$0.bgpAdvertisements.isEmpty }.map(\.name))
-      state.convergence.now = time.wallClock
-      let lostClaims = state.convergence.configure(assessment)
+      let lostClaims = state.convergence.configure(assessment, now: time.wallClock)
       withholdAddressesOfUndecodableServices(in: &state)
       restoreRetentions(in: &state)
       // Read the store under the lock, because `handleChange` queues no Services before the first configuration.
       let unsettled: [Service] = services.snapshot().partial.values.filter {
         !state.convergence.isSettled(ServiceKey($0.namespacedName))
       }
-      state.convergence.adopt(unsettled.map { state.latestVersion(of: $0) })
+      state.convergence.adopt(unsettled.map { state.latestVersion(of: $0) }, now: time.wallClock)
       return (lostClaims, unsettled)
     }
     if !lostClaims.isEmpty {
@@ -197,13 +196,12 @@ final class ServiceReconciler: Reconciler {
       return ([], [])
     }
     awaiting.formUnion(state.pendingWrites.discardCompletedWrites().map(\.namespacedName))
-    state.convergence.now = time.wallClock
     for name in awaiting { _ = serviceOrForget(name, in: &state) }
     let outdated: [Service] = services.snapshot().partial.values.filter {
       awaiting.contains($0.namespacedName)
         || !state.convergence.isSettled(ServiceKey($0.namespacedName))
     }
-    state.convergence.readopt(outdated)
+    state.convergence.readopt(outdated, now: time.wallClock)
     return (awaiting, outdated)
   }
 
@@ -235,8 +233,7 @@ final class ServiceReconciler: Reconciler {
     state.withLock { state in
       // Otherwise, the whole ConfigMap is yet to be read.
       guard state.retentionRecord == .restored else { return }
-      state.convergence.now = time.wallClock
-      state.convergence.restoreRetentions(entries)
+      state.convergence.restoreRetentions(entries, now: time.wallClock)
     }
   }
 
@@ -252,12 +249,13 @@ final class ServiceReconciler: Reconciler {
     return state.withLock { state in
       guard state.convergence.isConfigured else { return nil }
       let before = state.convergence.allocator.availabilityGeneration
-      state.convergence.now = time.wallClock
       restoreRetentions(in: &state)
       let unreadable = state.unreadableServices
-      for service in unreadable { state.convergence.renewRetention(of: service) }
+      for service in unreadable {
+        state.convergence.renewRetention(of: service, now: time.wallClock)
+      }
       for entry in released { state.convergence.forgetRetention(entry) }
-      let nextExpiry = state.convergence.expireRetentions()
+      let nextExpiry = state.convergence.expireRetentions(now: time.wallClock)
       var entries = state.convergence.limitRetentions(includesAllServices: includesAllServices)
       hasChanged = state.convergence.allocator.availabilityGeneration != before
       guard state.retentionRecord == .restored else { return (nil, nextExpiry) }
@@ -368,7 +366,10 @@ final class ServiceReconciler: Reconciler {
       }
       isWaiting = needsAddress && update.ingressIPs.isEmpty
     }
-    state.withLock { $0.convergence.confirmDecision(for: ServiceKey(name), isComplete: isComplete) }
+    state.withLock {
+      $0.convergence.confirmDecision(
+        for: ServiceKey(name), isComplete: isComplete, now: time.wallClock)
+    }
     report(decision, on: service)
     return retryAfter.map { .requeue(after: $0) } ?? .done
   }
@@ -382,9 +383,8 @@ final class ServiceReconciler: Reconciler {
       state.servicesAwaitingList?.insert(name)
       return nil
     }
-    state.convergence.now = time.wallClock
     guard let service = serviceOrForget(name, in: &state) else { return nil }
-    let decision = state.convergence.converge(service)
+    let decision = state.convergence.converge(service, now: time.wallClock)
     if state.awaitsRetentions(key) {
       reportWaitForRetentions(on: service)
       return nil
@@ -410,7 +410,7 @@ final class ServiceReconciler: Reconciler {
     case .present(let service):
       return state.unreadableServices.contains(name) ? nil : state.latestVersion(of: service)
     case .absent:
-      state.convergence.forget(key)
+      state.convergence.forget(key, now: time.wallClock)
       state.pendingWrites.recordFailedWrite(of: name)
       return nil
     case .unknown:

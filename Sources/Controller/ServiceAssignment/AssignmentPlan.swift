@@ -255,6 +255,7 @@ private struct AssignmentSimulation {
   /// For each Service, the most recent reason for releasing an address or failing to allocate one.
   private(set) var changeReasons: [NamespacedName: String] = [:]
   private var convergence: ServiceConvergence
+  private var now: Timestamp?
   /// The Services of other load balancer classes. Their addresses must not be allocated to other Services.
   private var otherClassServices: [Service]
   /// The Services that need a new decision because they have changed themselves.
@@ -283,7 +284,7 @@ private struct AssignmentSimulation {
       services[service.namespacedName] = service
     }
     return deleted.union(unmanaged.map(\.namespacedName)).sorted().compactMap { name in
-      convergence.forget(ServiceKey(name))
+      convergence.forget(ServiceKey(name), now: now)
       return services.removeValue(forKey: name)
     }
   }
@@ -292,14 +293,14 @@ private struct AssignmentSimulation {
   ///
   /// - Parameter isTransient: Whether the clock is stopped, so that no grace period ends.
   mutating func runToConvergence(_ assessment: ConfigurationAssessment, isTransient: Bool = false) {
-    convergence.now = isTransient ? Timestamp(seconds: 0) : nil
+    now = isTransient ? Timestamp(seconds: 0) : nil
     changeReasons = [:]
-    _ = convergence.configure(assessment)
+    _ = convergence.configure(assessment, now: now)
     let unsettled = services.values.filter {
       editedNames.contains($0.namespacedName)
         || !convergence.isSettled(ServiceKey($0.namespacedName))
     }
-    convergence.adopt(unsettled + otherClassServices)
+    convergence.adopt(unsettled + otherClassServices, now: now)
     let order = unsettled.map { convergence.creationOrder(of: $0) }.sorted()
     var queue = order.map(\.key.namespacedName)
     // Every round except the last assigns an address to at least one Service. The iteration limit prevents an infinite
@@ -314,9 +315,9 @@ private struct AssignmentSimulation {
   /// Reconciles one Service and returns the Services whose addresses it took.
   private mutating func converge(_ name: NamespacedName) -> [NamespacedName] {
     guard let service = services[name] else { return [] }
-    let decision = convergence.converge(service)
+    let decision = convergence.converge(service, now: now)
     if let update = decision.update { services[name] = update }
-    convergence.confirmDecision(for: ServiceKey(name))
+    convergence.confirmDecision(for: ServiceKey(name), now: now)
     for event in decision.events where event.reason == .clearAssignment {
       changeReasons[name] = event.message
     }

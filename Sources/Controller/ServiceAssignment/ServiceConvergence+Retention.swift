@@ -79,7 +79,7 @@ extension ServiceConvergence {
   }
 
   /// Ends the retentions and releases that have expired, and returns the time until the next one expires.
-  package mutating func expireRetentions() -> Duration? {
+  package mutating func expireRetentions(now: Timestamp?) -> Duration? {
     guard let time = now?.duration(since: Self.epoch) else { return nil }
     return allocator.expireReleases(now: time).map { $0 - time }
   }
@@ -106,10 +106,10 @@ extension ServiceConvergence {
       }
   }
 
-  /// Adds entries of the ConfigMap. They have no effect on the addresses that Services hold, or that ``adopt(_:)`` then
+  /// Adds entries of the ConfigMap. They have no effect on the addresses that Services hold, or that ``adopt(_:now:)`` then
   /// claims for them.
-  package mutating func restoreRetentions(_ entries: [RetainedAddresses]) {
-    let latest = releaseTime
+  package mutating func restoreRetentions(_ entries: [RetainedAddresses], now: Timestamp?) {
+    let latest = releaseTime(now)
     for entry in entries {
       let key = ServiceKey(entry.service)
       let time = entry.retainedSince?.duration(since: Self.epoch) ?? latest
@@ -127,20 +127,20 @@ extension ServiceConvergence {
   }
 
   /// Releases the addresses of a Service that no longer needs them, and retains them if their pool sets `retainFor`.
-  mutating func releaseAndRetain(_ key: ServiceKey) {
+  mutating func releaseAndRetain(_ key: ServiceKey, now: Timestamp?) {
     let isRetained = retainableAddresses(of: key) != nil
-    let isAutomatic = records[key]?.isAutomatic == true
+    let isAutomatic = records[key]?.choice == .automatic
     let claimed = allocator.release(key)?.addresses ?? []
     let listed = records[key]?.listedAddresses.all ?? []
     records[key]?.listedAddresses = ListedAddresses()
-    recordRelease(of: listed.filter { !claimed.contains($0) }, by: key)
+    recordRelease(of: listed.filter { !claimed.contains($0) }, by: key, now: now)
     if isRetained {
       allocator.retain(
-        Retention(service: key, addresses: claimed, deletionTime: releaseTime),
+        Retention(service: key, addresses: claimed, deletionTime: releaseTime(now)),
         overridesAutoAssign: isAutomatic)
     } else if !claimed.isEmpty {
       allocator.recordRelease(
-        of: claimed, by: key, at: releaseTime, overridesAutoAssign: isAutomatic)
+        of: claimed, by: key, at: releaseTime(now), overridesAutoAssign: isAutomatic)
     }
     allocator.setLingeringAddresses([], of: key)
     endDisplacement(of: key)
@@ -150,7 +150,7 @@ extension ServiceConvergence {
 
   /// Records the release of the addresses that the Service's status may have listed, and no longer does. The addresses
   /// of other load balancers are ignored.
-  mutating func recordRelease(of previous: [IPAddress], by key: ServiceKey) {
+  mutating func recordRelease(of previous: [IPAddress], by key: ServiceKey, now: Timestamp?) {
     guard let record = records[key] else { return }
     let released = previous.filter { address in
       !record.listedAddresses.all.contains(address)
@@ -158,16 +158,17 @@ extension ServiceConvergence {
     }
     guard !released.isEmpty else { return }
     allocator.recordRelease(
-      of: released, by: key, at: releaseTime, overridesAutoAssign: record.isAutomatic == true)
+      of: released, by: key, at: releaseTime(now), overridesAutoAssign: record.choice == .automatic)
   }
 
   /// Retains the addresses that Services lost when a pool with `retainFor` was deleted. Backup and GitOps tools may
   /// delete a pool before its Services. A retention ends as soon as its Service gets any address.
-  mutating func retain(_ lostClaims: [Allocator.LostClaim], from before: Allocator) {
+  mutating func retain(_ lostClaims: [Allocator.LostClaim], from before: Allocator, now: Timestamp?)
+  {
     for loss in lostClaims where before.retentionPeriod(of: loss.addresses) != nil {
       guard case .notInAnyPool = loss.cause else { continue }
       allocator.retain(
-        Retention(service: loss.service, addresses: loss.addresses, deletionTime: releaseTime))
+        Retention(service: loss.service, addresses: loss.addresses, deletionTime: releaseTime(now)))
     }
   }
 
@@ -194,7 +195,7 @@ extension ServiceConvergence {
   private static let epoch = Timestamp(seconds: 0)
 
   /// The time to record for a release. A dry run has no clock, so its releases follow all known ones.
-  private var releaseTime: Duration {
+  private func releaseTime(_ now: Timestamp?) -> Duration {
     now?.duration(since: Self.epoch) ?? allocator.latestReleaseTime + .microseconds(1)
   }
 }

@@ -5,7 +5,7 @@ import MetalLBAPI
 
 /// The rules that determine which Services a configuration change cannot affect.
 extension ServiceConvergence {
-  /// Returns whether the last decision for a Service has been written and still holds after ``configure(_:)``. A change
+  /// Returns whether the last decision for a Service has been written and still holds after ``configure(_:now:)``. A change
   /// to the Service itself always needs a new decision.
   package func isSettled(_ key: ServiceKey) -> Bool {
     guard let record = records[key] else { return false }
@@ -16,7 +16,7 @@ extension ServiceConvergence {
   func decidingPool(of outcome: ServiceDecision.Outcome, _ context: DecisionContext) -> String? {
     guard case .assigned(let assignment) = outcome else { return nil }
     let isSatisfied =
-      pendingRequests[context.key] == nil && records[context.key]?.pendingEvent == nil
+      pendingRequests[context.key] == nil && records[context.key]?.pending.event == nil
     let namesOtherPool = context.intent.annotations.pool ?? assignment.pool != assignment.pool
     let hasExternalIPs = context.service.spec?.externalIPs?.isEmpty == false
     return isSatisfied && !namesOtherPool && !hasExternalIPs ? assignment.pool : nil

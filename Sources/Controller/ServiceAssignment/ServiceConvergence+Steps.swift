@@ -9,34 +9,29 @@ import NetworkAddresses
 /// requested pool, requested addresses, second family, allocation.
 extension ServiceConvergence {
   /// Decides which addresses a Service gets and updates the allocator. Pass the latest version of the Service.
-  package mutating func converge(_ service: Service) -> ServiceDecision {
+  package mutating func converge(_ service: Service, now: Timestamp?) -> ServiceDecision {
     guard isConfigured else { return ServiceDecision(outcome: .ignored) }
     let key = ServiceKey(service.namespacedName)
     recordExternalUse(of: service)
-    guard isManaged(service) else { return convergeOtherClass(service, key) }
+    guard isManaged(service) else { return convergeOtherClass(service, key, now: now) }
     let creationOrder = creationOrder(of: service)
     records[key, default: Record(creationOrder: creationOrder)].creationOrder = creationOrder
-    records[key]?.pendingEvent = nil
     let intent = intent(of: service)
-    if records[key]?.isAutomatic != false {
-      records[key]?.isAutomatic =
-        intent.requestedPool == nil && intent.requestedAddresses == .success([])
-        && intent.externalAddresses.isEmpty
-    }
+    records[key]?.beginDecision(for: intent)
     var context = DecisionContext(
       service: service, key: key, intent: intent,
-      statusView: statusView(of: service, intent: intent))
+      statusView: statusView(of: service, intent: intent), now: now)
     updateReplacements(beforeDeciding: service)
     // The Service itself may get the addresses that its status lists.
     allocator.setLingeringAddresses([], of: key)
     let outcome = decide(&context)
     if case .assigned(let assignment) = outcome {
-      if records[key]?.pendingEvent == nil,
+      if records[key]?.pending.event == nil,
         let warning = clusterUseWarning(for: assignment.addresses)
       {
         reportOnce(warning.reason, warning.message, &context)
       }
-      if records[key]?.pendingEvent == nil, !context.statusView.unmanagedAddresses.isEmpty {
+      if records[key]?.pending.event == nil, !context.statusView.unmanagedAddresses.isEmpty {
         let entries = context.statusView.unmanagedAddresses.map { "\"\($0)\"" }.joined(
           separator: ", ")
         reportOnce(
@@ -89,7 +84,7 @@ extension ServiceConvergence {
       // Even a write that changes nothing settles the doubt: it fails with a conflict if the earlier write was applied.
       decision.update = decision.update ?? service
     }
-    recordRelease(of: listed, by: key)
+    recordRelease(of: listed, by: key, now: now)
     withholdListedAddresses(of: key)
     updateReplacement(after: outcome, context)
     if decision.update != nil {
@@ -104,16 +99,17 @@ extension ServiceConvergence {
     return decision
   }
 
-  private mutating func convergeOtherClass(_ service: Service, _ key: ServiceKey) -> ServiceDecision
+  private mutating func convergeOtherClass(_ service: Service, _ key: ServiceKey, now: Timestamp?)
+    -> ServiceDecision
   {
     // Changing a Service's type also clears its class, but the addresses that this controller assigned must still be
     // released.
     if allocator.assignment(of: key) != nil {
       let view = statusView(of: service)
-      releaseAndRetain(key)
+      releaseAndRetain(key, now: now)
       return ServiceDecision(outcome: .released, update: view.clearingAddresses())
     }
-    releaseAndRetain(key)
+    releaseAndRetain(key, now: now)
     let (old, new) = (reportedOtherClassWarnings[key] ?? [], otherClassWarnings(for: service))
     reportedOtherClassWarnings[key] = new.isEmpty ? nil : new
     return ServiceDecision(outcome: .ignored, events: new.filter { !old.contains($0) })
@@ -159,7 +155,7 @@ extension ServiceConvergence {
   private mutating func newWarnings(
     for context: DecisionContext, outcome: ServiceDecision.Outcome
   ) -> [ServiceEvent] {
-    guard let reported = records[context.key]?.reportedWarnings else { return [] }
+    guard let reported = records[context.key]?.reported.warnings else { return [] }
     var warnings = context.service.metadata.annotationWarnings.map {
       ServiceEvent(.unknownAnnotation, $0.message)
     }
@@ -173,7 +169,7 @@ extension ServiceConvergence {
     if case .assigned(let assignment) = outcome {
       warnings += externalIPWarnings(for: context.service, assigned: assignment.addresses)
     }
-    records[context.key]?.pendingWarnings = warnings
+    records[context.key]?.pending.warnings = warnings
     return warnings.filter { !reported.contains($0) }
   }
 
@@ -183,6 +179,7 @@ extension ServiceConvergence {
     let key: ServiceKey
     let intent: ServiceIntent
     let statusView: ServiceStatusView
+    let now: Timestamp?
     var events: [ServiceEvent] = []
     var evictedServices: [ServiceKey] = []
     /// Whether to leave the Service's status unchanged on failure.
@@ -199,7 +196,7 @@ extension ServiceConvergence {
 
   private mutating func decide(_ context: inout DecisionContext) -> ServiceDecision.Outcome {
     guard context.service.spec?.type == .loadBalancer else {
-      releaseAndRetain(context.key)
+      releaseAndRetain(context.key, now: context.now)
       return .released
     }
     guard allocator.poolCount > 0 || mayBeMissingPool(of: context.intent) else {
@@ -284,9 +281,7 @@ extension ServiceConvergence {
   private mutating func revoke(
     _ addresses: [IPAddress], _ violation: AllocationError, _ context: inout DecisionContext
   ) {
-    let earlier = records[context.key]?.revokedAddresses ?? []
-    records[context.key]?.revokedAddresses = earlier + addresses.filter { !earlier.contains($0) }
-    records[context.key]?.waitingSince = nil
+    records[context.key]?.revoke(addresses)
     // As in upstream, a move to the requested pool has no event of its own.
     if case .notInRequestedPool = violation { return }
     context.invalidAddresses = addresses
@@ -448,12 +443,8 @@ extension ServiceConvergence {
       (assignment, isNew) = (extended, isNew || extended != assignment)
     }
     pendingRequests[context.key] = nil
-    records[context.key]?.withoutPoolsSince = nil
-    records[context.key]?.wasWithoutPools = false
-    records[context.key]?.waitingSince = nil
-    records[context.key]?.poolSelection = (
-      context.service.metadata.labels, context.intent.annotations.pool
-    )
+    records[context.key]?.recordAssignment(
+      labels: context.service.metadata.labels, requestedPool: context.intent.annotations.pool)
     if isNew { records[context.key]?.needsStatusWrite = true }
     if records[context.key]?.needsStatusWrite == true {
       context.events.append(
@@ -485,8 +476,8 @@ extension ServiceConvergence {
     _ reason: ServiceEvent.Reason, _ message: String, _ context: inout DecisionContext
   ) {
     let text = "\(reason.rawValue) \(message)"
-    records[context.key]?.pendingEvent = text
-    guard records[context.key]?.reportedEvent != text else { return }
+    records[context.key]?.pending.event = text
+    guard records[context.key]?.reported.event != text else { return }
     context.events.append(ServiceEvent(reason, message))
   }
 

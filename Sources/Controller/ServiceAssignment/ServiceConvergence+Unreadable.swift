@@ -6,7 +6,7 @@ package import KubernetesAPI
 /// The rules that protect addresses while a Service or the record of retained addresses cannot be read.
 extension ServiceConvergence {
   /// Keeps other Services from getting the addresses in the status of a Service that cannot be decoded. This lasts
-  /// until the Service is passed to ``converge(_:)`` or ``forget(_:)``.
+  /// until the Service is passed to ``converge(_:now:)`` or ``forget(_:now:)``.
   package mutating func withholdAddresses(_ ingressIPs: [String], ofUnreadable metadata: ObjectMeta)
   {
     var status = Service.Status()
@@ -20,11 +20,10 @@ extension ServiceConvergence {
   }
 
   /// Restarts the retention period of a Service that has existed until now, but has no claim because it is unreadable.
-  package mutating func renewRetention(of service: NamespacedName) {
+  package mutating func renewRetention(of service: NamespacedName, now: Timestamp) {
     guard let addresses = allocator.retentions[ServiceKey(service)]?.addresses else { return }
-    restoreRetentions([
-      RetainedAddresses(service: service, addresses: addresses, retainedSince: nil)
-    ])
+    let entry = RetainedAddresses(service: service, addresses: addresses, retainedSince: nil)
+    restoreRetentions([entry], now: now)
   }
 
   /// Returns whether the Service has new, unwritten addresses from a pool with `retainFor`. Until the retentions are
@@ -46,14 +45,17 @@ extension ServiceConvergence {
   /// - Parameter withdrawsClaims: Whether to undo the claims for which ``mayTakeRetainedAddresses(_:)`` is true. The
   ///   caller must not have tried to write them.
   /// - Returns: The Services whose claims were undone. The caller must adopt and reconcile them.
-  package mutating func restoreRetentions(_ entries: [RetainedAddresses], withdrawsClaims: Bool)
+  package mutating func restoreRetentions(
+    _ entries: [RetainedAddresses], withdrawsClaims: Bool, now: Timestamp
+  )
     -> [ServiceKey]
   {
     let withdrawn = records.values.map(\.creationOrder).sorted().map(\.key)
       .filter { withdrawsClaims && mayTakeRetainedAddresses($0) }
     for key in withdrawn { withdrawClaim(of: key) }
     restoreRetentions(
-      entries.filter { $0.isPreference || allocator.retentions[ServiceKey($0.service)] == nil })
+      entries.filter { $0.isPreference || allocator.retentions[ServiceKey($0.service)] == nil },
+      now: now)
     return withdrawn
   }
 }

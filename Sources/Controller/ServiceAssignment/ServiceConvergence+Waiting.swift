@@ -23,13 +23,13 @@ extension ServiceConvergence {
   mutating func waitForRestore(
     _ families: FamilyRequirement, _ context: inout DecisionContext
   ) -> ServiceDecision.Failure? {
-    guard let now, allocator.assignment(of: context.key) == nil, let record = records[context.key],
+    guard let now = context.now, allocator.assignment(of: context.key) == nil,
+      let record = records[context.key],
       let failure = context.intent.previousAddresses.isEmpty
         ? reasonToWait(forRecreated: context, families)
-        : reasonToWait(forRestored: context, families, record)
+        : reasonToWait(forRestored: context, families, record),
+      let since = records[context.key]?.beginWait(Record.Wait.restore, now: now)
     else { return nil }
-    let since = record.waitingSince ?? now
-    records[context.key]?.waitingSince = since
     let remaining = min(
       Self.restoreQuietPeriod - now.duration(since: max(since, lastRestoreActivity ?? since)),
       Self.maximumRestoreWait - now.duration(since: since))
@@ -58,9 +58,9 @@ extension ServiceConvergence {
     let intent = context.intent
     let pool = intent.annotations.allocatedFromPool
     let isRestored = context.statusView.addresses == .none
-    guard pool != nil || record.wasWithoutPools, record.withoutPoolsSince != nil || isRestored
+    guard pool != nil || record.poolOutage != nil, record.poolOutage?.keptSince != nil || isRestored
     else { return nil }
-    if isRestored, record.waitingSince == nil { lastRestoreActivity = now }
+    if isRestored, record.wait == nil { lastRestoreActivity = context.now }
     guard intent.requestedAddresses == .success([]) else { return nil }
     if pool.flatMap({ configuration.pool(named: $0) }) == nil, intent.requestedPool == nil,
       intent.previousAddresses.allSatisfy({ allocator.pool(of: $0) == nil })
@@ -77,26 +77,20 @@ extension ServiceConvergence {
   mutating func waitForGracePeriod(
     of addresses: [IPAddress], _ violation: AllocationError, _ context: inout DecisionContext
   ) -> Bool {
-    guard let now, let record = records[context.key],
+    guard let now = context.now, let record = records[context.key],
       !addresses.contains(where: record.revokedAddresses.contains),
       context.statusView.addresses != .none,
-      isCausedByConfiguration(violation, addresses, record, context)
+      isCausedByConfiguration(violation, addresses, record, context),
+      let since = records[context.key]?.beginWait(Record.Wait.gracePeriod, now: now)
     else { return false }
-    let since = record.waitingSince ?? now
-    records[context.key]?.waitingSince = since
     return wait(ValidatedConfiguration.gracePeriod, since: since, &context)
   }
 
   /// Returns whether a Service keeps its addresses although no pool exists, because a restore may be in progress.
   mutating func waitForAnyPool(_ context: inout DecisionContext) -> Bool {
-    records[context.key]?.wasWithoutPools = true
-    records[context.key]?.waitingSince = nil
-    guard let now, context.statusView.addresses != .none else {
-      records[context.key]?.withoutPoolsSince = nil
-      return true
-    }
-    let since = records[context.key]?.withoutPoolsSince ?? now
-    records[context.key]?.withoutPoolsSince = since
+    let hasAddresses = context.statusView.addresses != .none
+    records[context.key]?.recordPoolOutage(keepingAddressesAt: hasAddresses ? context.now : nil)
+    guard let since = records[context.key]?.poolOutage?.keptSince else { return true }
     return wait(Self.gracePeriodWithoutPools, since: since, &context)
   }
 
@@ -104,7 +98,7 @@ extension ServiceConvergence {
   /// the next decision.
   private func wait(_ period: Duration, since: Timestamp, _ context: inout DecisionContext) -> Bool
   {
-    guard let now else { return false }
+    guard let now = context.now else { return false }
     if let confirmed = configurationConfirmedAt, confirmed.duration(since: since) >= period {
       return false
     }

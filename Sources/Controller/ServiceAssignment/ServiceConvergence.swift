@@ -16,9 +16,12 @@ package import NetworkAddresses
 /// ```
 ///
 /// This value type does not read a clock, and uses no logger or network. The caller writes each decision and then calls
-/// ``confirmDecision(for:isComplete:)``. A claim (the allocator's record of a Service's addresses) remains valid for the next
+/// ``confirmDecision(for:isComplete:now:)``. A claim (the allocator's record of a Service's addresses) remains valid for the next
 /// decision even if it is unconfirmed, so a failed write or a stale Service does not lose an address. An address
 /// that a Service gives up becomes available to other Services only when the decision is confirmed.
+///
+/// Events take the current time as `now`. If it is `nil`, as in a dry run, nothing expires and no Service waits for a
+/// missing pool or gets a grace period.
 package struct ServiceConvergence: Sendable {
   /// The load balancer class to handle, or empty to handle Services without a class.
   let loadBalancerClass: String
@@ -40,9 +43,6 @@ package struct ServiceConvergence: Sendable {
   var configuration: ValidatedConfiguration { assessment.configuration }
   /// Whether pools may be missing because of configuration errors.
   package var mayBeMissingPools: Bool { assessment.mayBeMissingAddresses }
-  /// The current time, which the caller sets before each call. If `nil`, as in a dry run, nothing expires and no
-  /// Service waits for a missing pool or gets a grace period.
-  package var now: Timestamp?
   /// The time of the last sign that a backup is being restored: a pool was added, or a restored Service appeared.
   var lastRestoreActivity: Timestamp?
   /// The last time at which the configuration is known to have matched the API server.
@@ -57,73 +57,19 @@ package struct ServiceConvergence: Sendable {
   /// The network and broadcast addresses of the nodes' subnets. They are kept while no speaker reports any.
   var subnetBoundaries: Set<IPAddress> = []
 
-  /// The per-Service state that is kept between decisions.
-  struct Record {
-    var creationOrder: CreationOrder
-    /// Whether the allocated addresses have yet to be written to the Service's status.
-    var needsStatusWrite = false
-    /// Whether the Service's status is out of date because the last decision has not been confirmed.
-    var isStatusStale = false
-    /// The last failure or warning reported, which is remembered so that it is not repeated on every pass.
-    var reportedEvent: String?
-    /// The failure or warning from the current decision, which becomes `reportedEvent` when the decision is confirmed.
-    var pendingEvent: String?
-    /// The warnings already reported about settings that have no effect.
-    var reportedWarnings: [ServiceEvent] = []
-    var pendingWarnings: [ServiceEvent] = []
-    /// The time since which the Service has kept its addresses because no pool existed.
-    var withoutPoolsSince: Timestamp?
-    /// Whether no pool existed at some time since the last assignment. The Service then takes part in a restore, even
-    /// if it has lost its pool annotation along with its addresses.
-    var wasWithoutPools = false
-    /// The time at which the Service started waiting for its current or previous addresses to become valid.
-    var waitingSince: Timestamp?
-    /// The addresses whose removal has been decided. They get no second grace period if the write fails.
-    var revokedAddresses: [IPAddress] = []
-    /// The addresses that the Service held until the pools changed. They remain MetalLB's to remove, even if the
-    /// Service's owner has removed the pool annotation.
-    var formerAddresses: [IPAddress] = []
-    /// The properties that selected the Service's pool when its addresses were last valid.
-    var poolSelection: (labels: [String: String], requestedPool: String?)?
-    /// Whether no decision has seen a request for a pool or an address, or `nil` before the first decision.
-    var isAutomatic: Bool?
-    /// The only pool on which the last decision depends, or `nil` if any change to the configuration may affect it.
-    var decidingPool: String?
-    var listedAddresses = ListedAddresses()
-    /// Whether a failed write of the last decision has been reported.
-    var hasReportedWriteFailure = false
-
-    /// Whether the Service may still be waiting for a restore to finish. Only its next decision can end that wait.
-    var mayAwaitRestore: Bool { waitingSince != nil || wasWithoutPools }
-  }
-
-  /// A sort key that orders Services by creation time. It is the tiebreaker when two Services have the same address.
-  struct CreationOrder: Comparable {
-    /// Whether the Service has changed the terms on which it shares its address. Such a Service sorts after all others.
-    var hasChangedSharing: Bool
-    /// The creation time in microseconds. A Service that has not been stored yet has the maximum value, and sorts last.
-    var creationTime: Int64
-    var key: ServiceKey
-
-    static func < (left: CreationOrder, right: CreationOrder) -> Bool {
-      guard left.hasChangedSharing == right.hasChangedSharing else {
-        return right.hasChangedSharing
-      }
-      return (left.creationTime, left.key) < (right.creationTime, right.key)
-    }
-  }
-
   package init(loadBalancerClass: String? = nil) {
     self.loadBalancerClass = loadBalancerClass ?? ""
   }
 
   // MARK: Cluster-wide inputs
 
-  /// Replaces the pools. The caller must then pass all Services to `adopt(_:)` and `converge(_:)`, but may skip
+  /// Replaces the pools. The caller must then pass all Services to `adopt(_:now:)` and `converge(_:now:)`, but may skip
   /// those for which ``isSettled(_:)`` is true.
   /// - Returns: The claims that were dropped because they are not valid in the new pools.
-  package mutating func configure(_ assessment: ConfigurationAssessment) -> [Allocator.LostClaim] {
-    if !isConfigured { restoreRetentions(assessment.retainedAddresses) }
+  package mutating func configure(_ assessment: ConfigurationAssessment, now: Timestamp?)
+    -> [Allocator.LostClaim]
+  {
+    if !isConfigured { restoreRetentions(assessment.retainedAddresses, now: now) }
     isConfigured = true
     if assessment.configuration.pools.contains(where: { configuration.pool(named: $0.name) == nil })
     {
@@ -136,7 +82,7 @@ package struct ServiceConvergence: Sendable {
     let before = allocator
     let lostClaims = allocator.setPools(newPools)
     reserveOccupiedAddresses()
-    retain(lostClaims, from: before)
+    retain(lostClaims, from: before, now: now)
     for loss in lostClaims {
       records[loss.service]?.formerAddresses = loss.addresses
       withholdListedAddresses(of: loss.service)
@@ -151,16 +97,16 @@ package struct ServiceConvergence: Sendable {
   /// - Returns: The waiting Services, which must be reconciled.
   package mutating func confirmConfiguration(at time: Timestamp) -> [ServiceKey] {
     configurationConfirmedAt = time
-    let waiting = records.values.filter { $0.waitingSince != nil || $0.withoutPoolsSince != nil }
+    let waiting = records.values.filter { $0.wait != nil || $0.poolOutage?.keptSince != nil }
     return waiting.map(\.creationOrder).sorted().map(\.key)
   }
 
-  /// Claims the current addresses of Services, oldest first. ``converge(_:)`` handles addresses that cannot be claimed.
+  /// Claims the current addresses of Services, oldest first. ``converge(_:now:)`` handles addresses that cannot be claimed.
   ///
   /// Replacements are then set aside for the Services that must move. Services without an address get their requested or
   /// previous addresses next, before automatic allocation can take them. Pass all unsettled Services, including those of
   /// other types and classes.
-  package mutating func adopt(_ services: some Collection<Service>) {
+  package mutating func adopt(_ services: some Collection<Service>, now: Timestamp?) {
     for service in services { recordExternalUse(of: service) }
     var pending: [ServiceRequest] = []
     let loadBalancers = services.filter { isManaged($0) && $0.spec?.type == .loadBalancer }
@@ -180,7 +126,7 @@ package struct ServiceConvergence: Sendable {
           let claim = try? allocator.assign(intent.allocatorRequest(families), to: addresses),
           claim.pool == intent.requestedPool ?? claim.pool
         {
-          records[creationOrder.key]?.waitingSince = nil
+          records[creationOrder.key]?.endWait()
           endDisplacement(of: creationOrder.key)
         } else {
           recordDisplacement(of: service, from: current, intent)
@@ -193,7 +139,7 @@ package struct ServiceConvergence: Sendable {
         pending.append(request)
       }
     }
-    _ = expireRetentions()
+    _ = expireRetentions(now: now)
     for key in displacedRequests.keys { allocator.setReplacement([], for: key) }
     chooseReplacements(for: Set(displacedRequests.keys))
     _ = allocateSpecificAddresses(pending)
@@ -202,8 +148,8 @@ package struct ServiceConvergence: Sendable {
   /// Adopts Services from a list that may be older than their claims, as after a restore of etcd. Their statuses take
   /// precedence over their claims.
   ///
-  /// Pass the Services that have changed or are unsettled, after a call to ``forget(_:)`` for each deleted one.
-  package mutating func readopt(_ services: some Collection<Service>) {
+  /// Pass the Services that have changed or are unsettled, after a call to ``forget(_:now:)`` for each deleted one.
+  package mutating func readopt(_ services: some Collection<Service>, now: Timestamp?) {
     let listed = Set(services.flatMap(\.ingressIPs).compactMap { IPAddress($0) })
     for service in services {
       let key = ServiceKey(service.namespacedName)
@@ -216,7 +162,7 @@ package struct ServiceConvergence: Sendable {
       allocator.release(key)
       withholdListedAddresses(of: key)
     }
-    adopt(services)
+    adopt(services, now: now)
   }
 
   /// Allocates explicitly requested addresses first, and then any previous addresses that are still available.
@@ -259,8 +205,8 @@ package struct ServiceConvergence: Sendable {
   }
 
   /// Discards the state of a deleted Service, and releases or retains its addresses.
-  package mutating func forget(_ key: ServiceKey) {
-    releaseAndRetain(key)
+  package mutating func forget(_ key: ServiceKey, now: Timestamp?) {
+    releaseAndRetain(key, now: now)
     allocator.setExternalUse([], by: key)
     reportedOtherClassWarnings[key] = nil
   }
@@ -303,20 +249,13 @@ package struct ServiceConvergence: Sendable {
 
   /// Confirms that the last decision for the Service has been written and its events have been recorded.
   /// - Parameter isComplete: `false` if only the status was written. The failure is then not reported again.
-  package mutating func confirmDecision(for key: ServiceKey, isComplete: Bool = true) {
-    guard var record = records[key] else { return }
-    record.needsStatusWrite = false
-    record.isStatusStale = false
-    record.reportedEvent = record.pendingEvent
-    record.reportedWarnings = record.pendingWarnings
-    if isComplete { record.hasReportedWriteFailure = false }
-    record.revokedAddresses = []
-    let previous = record.listedAddresses.all
-    record.listedAddresses.confirmWrite()
-    let listed = record.listedAddresses.all
-    records[key] = record
-    recordRelease(of: previous, by: key)
-    records[key]?.formerAddresses.removeAll { !listed.contains($0) }
+  package mutating func confirmDecision(
+    for key: ServiceKey, isComplete: Bool = true, now: Timestamp?
+  ) {
+    guard let previous = records[key]?.listedAddresses.all else { return }
+    records[key]?.confirmDecision(isComplete: isComplete)
+    recordRelease(of: previous, by: key, now: now)
+    records[key]?.forgetUnlistedAddresses()
     withholdListedAddresses(of: key)
     allocator.clearDisplacedRetentions(for: key)
   }

@@ -23,7 +23,7 @@ import Testing
     }
   }
 
-  private func addresses(of services: [Service], in convergence: inout ServiceConvergence)
+  private func addresses(of services: [Service], in convergence: inout ClockedConvergence)
     -> [[String]]
   {
     services.map { convergence.settle($0).service.ingressIPs }
@@ -31,7 +31,7 @@ import Testing
 
   private func configured(
     _ pools: [IPAddressPool], layer2: [String] = [], bgp: [String] = []
-  ) -> ServiceConvergence {
+  ) -> ClockedConvergence {
     var sources = ConfigurationSources(ipAddressPools: pools)
     let metadata = ObjectMeta(name: "some", namespace: testNamespace)
     if !layer2.isEmpty {
@@ -42,7 +42,7 @@ import Testing
       sources.bgpAdvertisements = [BGPAdvertisement(metadata: metadata, spec: .init())]
       sources.bgpAdvertisements[0].spec?.ipAddressPools = bgp
     }
-    var (assembler, convergence) = (ConfigurationAssembler(), ServiceConvergence())
+    var (assembler, convergence) = (ConfigurationAssembler(), ClockedConvergence())
     _ = convergence.configure(assembler.assemble(sources))
     return convergence
   }
@@ -50,7 +50,7 @@ import Testing
   // MARK: Sharing
 
   @Test func `Namespaces share an address only on request or if the pool is full`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.1-203.0.113.2"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.1-203.0.113.2"]))
     let services = [
       sharer(port: 1, in: "a"), sharer(port: 2, in: "b"), sharer(port: 3, in: "b"),
       sharer(port: 4, in: "c", requesting: "203.0.113.2"), sharer(port: 5, in: "d"),
@@ -61,7 +61,7 @@ import Testing
 
   @Test(arguments: [[0], [1], [0, 1], [1, 0]])
   func `Existing sharers in two namespaces stay, also when they are recreated`(recreated: [Int]) {
-    var convergence = ServiceConvergence(Self.gold)
+    var convergence = ClockedConvergence(Self.gold)
     func services(_ addresses: [String]) -> [Service] {
       [
         sharer(port: 1, in: "a", addresses: addresses),
@@ -79,7 +79,7 @@ import Testing
   func `A new Service does not share an address that another namespace has released`(
     namespace: String
   ) {
-    var convergence = ServiceConvergence(Self.gold)
+    var convergence = ClockedConvergence(Self.gold)
     let shared = ["203.0.113.1"]
     let leaving = sharer(port: 2, in: namespace, addresses: shared)
     _ = addresses(of: [sharer(port: 1, in: "a", addresses: shared), leaving], in: &convergence)
@@ -96,16 +96,16 @@ import Testing
   func `A superseded release is erased only if it could cause sharing across namespaces`(
     namespace: String, shares: Bool
   ) throws {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.1/32"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.1/32"]))
     let first = convergence.settle(sharer(port: 1, in: "a")).service
     convergence.forget(ServiceKey(first.namespacedName))
-    let stored = convergence.limitRetentions()
+    let stored = convergence.base.limitRetentions()
     let entry = try #require(stored.first)
     var second = sharer(port: 2, in: namespace)
     if !shares { second.metadata.annotations = [:] }
     #expect(addresses(of: [second], in: &convergence) == [first.ingressIPs])
     #expect(convergence.record() == [:])
-    let isKept = convergence.mayKeepForgotten(entry, at: Timestamp(seconds: 1))
+    let isKept = convergence.base.mayKeepForgotten(entry, at: Timestamp(seconds: 1))
     #expect(isKept == (namespace == "a" || !shares))
   }
 
@@ -116,7 +116,7 @@ import Testing
     first: [String], second: [String]
   ) {
     for isRequested in [false, true] {
-      var convergence = ServiceConvergence(Self.gold)
+      var convergence = ClockedConvergence(Self.gold)
       let request = second.map { $0 == Self.ipv4 ? "203.0.113.1" : "2001:db8::1" }
       let services = [
         sharer(port: 1, clusterIPs: first),
@@ -135,7 +135,7 @@ import Testing
   }
 
   @Test func `An existing order is kept, also for a recreated Service and for a new sharer`() {
-    var convergence = ServiceConvergence(Self.gold)
+    var convergence = ClockedConvergence(Self.gold)
     let (order, both) = (["2001:db8::2", "203.0.113.2"], [Self.ipv4, Self.ipv6])
     #expect(
       addresses(of: [sharer(port: 1, clusterIPs: both, addresses: order)], in: &convergence) == [
@@ -188,7 +188,7 @@ import Testing
   @Test(arguments: ["renumbered", "deleted", "invalid", "replaced"])
   func `Only a Service's own pool matters while another pool is invalid`(change: String) {
     let spare = pool("spare", ["198.51.100.1/32"])
-    var convergence = ServiceConvergence(Self.gold, spare)
+    var convergence = ClockedConvergence(Self.gold, spare)
     let web = convergence.settle(service()).service
     var broken = pool(change == "invalid" ? "gold" : "broken", ["nonsense"])
     if change == "replaced" { broken.spec.extensions = .init(replaces: ["gold"]) }
@@ -224,7 +224,7 @@ import Testing
     #expect(result.ingressIPs == (isAssigned ? ["203.0.113.2"] : []))
     #expect(
       decision.reasons == [isAssigned ? .ipAllocated : .allocationFailed, .unknownAnnotation])
-    let retried = convergence.retryPending()
+    let retried = convergence.base.retryPending()
     #expect(retried == [])
     let existing = service("existing", addresses: ["203.0.113.4"], annotations: [key: value])
     #expect(convergence.settle(existing).service.ingressIPs == ["203.0.113.4"])
@@ -248,7 +248,7 @@ import Testing
   func `An event names another Service only within its namespace`(cause: String, namespace: String)
   {
     let pair = pool("gold", ["203.0.113.1/32", "2001:db8::1/128"])
-    var convergence = ServiceConvergence(poolWithExtensions(pair, .init(retainFor: "1h")))
+    var convergence = ClockedConvergence(poolWithExtensions(pair, .init(retainFor: "1h")))
     var payments = service("payments") { $0.metadata.namespace = namespace }
     var web = service(created: 1, annotations: ["metallb.io/loadBalancerIPs": "203.0.113.1"])
     if cause == "external" {
@@ -268,7 +268,7 @@ import Testing
     default: break
     }
     var command = convergence
-    command.namesAllServices = true
+    command.base.namesAllServices = true
     #expect(command.converge(web).events.contains { $0.message.contains("payments") })
     let isNamed = convergence.converge(web).events.contains { $0.message.contains("payments") }
     #expect(isNamed == (namespace == "default"))

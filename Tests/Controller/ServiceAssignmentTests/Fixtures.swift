@@ -69,10 +69,13 @@ func poolWithExtensions(_ pool: IPAddressPool, _ extensions: IPAddressPool.Exten
   return pool
 }
 
-extension ServiceConvergence {
+extension ClockedConvergence {
+  /// Creates a `ServiceConvergence` that has not seen a configuration yet.
+  init() { self.init(base: ServiceConvergence(loadBalancerClass: nil)) }
+
   /// Creates a `ServiceConvergence` configured with the given pools.
   init(_ pools: IPAddressPool..., loadBalancerClass: String? = nil) {
-    self.init(loadBalancerClass: loadBalancerClass)
+    self.init(base: ServiceConvergence(loadBalancerClass: loadBalancerClass))
     configure(pools)
   }
 
@@ -86,7 +89,7 @@ extension ServiceConvergence {
 
   /// Returns the data that the controller would store in the retention ConfigMap.
   mutating func record(includesAllServices: Bool = false) -> [String: String] {
-    RetainedAddresses.data(for: limitRetentions(includesAllServices: includesAllServices))
+    RetainedAddresses.data(for: base.limitRetentions(includesAllServices: includesAllServices))
   }
 
   /// Converges the Service and confirms the decision. Returns the decision and the Service as the API server would

@@ -35,11 +35,11 @@ import Testing
   private func apply(
     _ change: Change, restarts: Bool = false, to service: Service = dualStackService()
   )
-    -> (ServiceConvergence, Service)
+    -> (ClockedConvergence, Service)
   {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let web = convergence.settle(service).service
-    if restarts { convergence = ServiceConvergence() }
+    if restarts { convergence = ClockedConvergence() }
     convergence.now = Timestamp(seconds: 100)
     convergence.configure(change.pools)
     convergence.adopt([web])
@@ -68,11 +68,12 @@ import Testing
   func `A lasting change takes effect once the API server confirms it`(change: Change) {
     var (convergence, web) = apply(change)
     _ = convergence.settle(web)
-    _ = convergence.confirmConfiguration(at: Timestamp(seconds: 109))
+    _ = convergence.base.confirmConfiguration(at: Timestamp(seconds: 109))
     convergence.now = Timestamp(seconds: 500)
     let waiting = convergence.settle(web).decision
     #expect(waiting.update == nil && waiting.needsConfigurationCheck)
-    #expect(convergence.confirmConfiguration(at: Timestamp(seconds: 500)).map(\.name) == ["web"])
+    #expect(
+      convergence.base.confirmConfiguration(at: Timestamp(seconds: 500)).map(\.name) == ["web"])
     // The second decision follows a failed write, and does not wait again.
     for _ in 1...2 {
       let addresses = convergence.converge(web).update?.ingressIPs
@@ -102,7 +103,7 @@ import Testing
   }
 
   @Test func `A change of labels takes effect immediately`() {
-    var convergence = ServiceConvergence(
+    var convergence = ClockedConvergence(
       pool("gold", Self.ranges, allocation: .init(serviceSelectors: Self.selector)))
     convergence.now = Timestamp(seconds: 100)
     var web = convergence.settle(service(labels: ["tier": "gold"])).service
@@ -118,7 +119,7 @@ import Testing
   func `A dual-stack Service that loses one address gets a warning and keeps its order`(
     before: [String], after: [String]
   ) {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let (decision, web) = convergence.settle(dualStackService(addresses: before, pool: "gold"))
     #expect(web.ingressIPs == after && decision.reasons.contains(.addressLost))
   }
@@ -126,7 +127,7 @@ import Testing
   @Test(arguments: ["203.0.113.3", "2001:db8::3"], [false, true])
   func `A Service that prefers two families can request one address`(address: String, exists: Bool)
   {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     var web = exists ? convergence.settle(dualStackService()).service : dualStackService()
     web.metadata.annotations["metallb.io/loadBalancerIPs"] = address
     #expect(convergence.settle(web).service.ingressIPs == [address])

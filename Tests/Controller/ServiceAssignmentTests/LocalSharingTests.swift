@@ -29,13 +29,13 @@ struct LocalSharingTests {
 
   @Test(arguments: ["203.0.113.1/32", "203.0.113.1-203.0.113.9"])
   func `Local Services with different selectors share an address`(range: String) {
-    var convergence = ServiceConvergence(sharedPool(.enabled, range))
+    var convergence = ClockedConvergence(sharedPool(.enabled, range))
     #expect(convergence.settle(local("web", port: 443)).service.ingressIPs == [address])
     #expect(convergence.settle(local("mail", port: 25)).service.ingressIPs == [address])
   }
 
   @Test func `A change of the sharing terms is detected regardless of the condition's message`() {
-    var convergence = ServiceConvergence(sharedPool(.enabled))
+    var convergence = ClockedConvergence(sharedPool(.enabled))
     var web = convergence.settle(local("web", port: 443)).service
     web.status?.conditions?[0].message = "other text"
     #expect(!ServiceStatusView.hasChangedSharing(web))
@@ -44,7 +44,7 @@ struct LocalSharingTests {
   }
 
   @Test func `The other conditions for sharing still apply`() {
-    var convergence = ServiceConvergence(sharedPool(.enabled))
+    var convergence = ClockedConvergence(sharedPool(.enabled))
     _ = convergence.settle(local("web", port: 443))
     var cluster = local("cluster", port: 22)
     cluster.spec?.externalTrafficPolicy = .cluster
@@ -54,7 +54,7 @@ struct LocalSharingTests {
   }
 
   @Test func `Without the setting, the event names it, and enabling it assigns the address`() {
-    var convergence = ServiceConvergence(sharedPool(nil))
+    var convergence = ClockedConvergence(sharedPool(nil))
     _ = convergence.settle(local("web", port: 443))
     let (decision, mail) = convergence.settle(local("mail", port: 25))
     #expect(mail.ingressIPs == [])
@@ -65,7 +65,7 @@ struct LocalSharingTests {
 
   @Test(arguments: ["web", "mail"])
   func `Turning the setting off leaves the address to the oldest Service`(oldest: String) {
-    var convergence = ServiceConvergence(sharedPool(.enabled))
+    var convergence = ClockedConvergence(sharedPool(.enabled))
     let services = [("web", 443), ("mail", 25)].map { name, port in
       convergence.settle(local(name, created: name == oldest ? 1 : 2, port: port)).service
     }
@@ -85,11 +85,11 @@ struct LocalSharingTests {
   }
 
   @Test func `A restart keeps the shared address, and the last holder releases it`() {
-    var convergence = ServiceConvergence(sharedPool(.enabled))
+    var convergence = ClockedConvergence(sharedPool(.enabled))
     let services = [local("web", port: 443), local("mail", port: 25)].map {
       convergence.settle($0).service
     }
-    convergence = ServiceConvergence(sharedPool(.enabled))
+    convergence = ClockedConvergence(sharedPool(.enabled))
     convergence.adopt(services)
     for service in services { #expect(convergence.settle(service).decision.update == nil) }
     for service in services { convergence.forget(ServiceKey(service.namespacedName)) }

@@ -31,20 +31,20 @@ struct NodeInterfaceAddressesTests {
   }
 
   @Test func `A node's address is not auto-assigned, even while its speaker restarts`() {
-    var convergence = ServiceConvergence(gold)
-    _ = convergence.setOccupiedAddresses(occupiedAddresses(["a": ["203.0.113.0"]]))
+    var convergence = ClockedConvergence(gold)
+    _ = convergence.base.setOccupiedAddresses(occupiedAddresses(["a": ["203.0.113.0"]]))
     #expect(convergence.settle(service("first")).service.ingressIPs == ["203.0.113.1"])
-    _ = convergence.setOccupiedAddresses(occupiedAddresses([:]))
+    _ = convergence.base.setOccupiedAddresses(occupiedAddresses([:]))
     #expect(convergence.settle(service("second")).service.ingressIPs == ["203.0.113.2"])
-    _ = convergence.setOccupiedAddresses(occupiedAddresses(["a": []]))
+    _ = convergence.base.setOccupiedAddresses(occupiedAddresses(["a": []]))
     #expect(convergence.settle(service("third")).service.ingressIPs == ["203.0.113.0"])
   }
 
   @Test(arguments: [true, false])
   func `An address on a node causes only a warning`(isRequested: Bool) {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let web = convergence.settle(isRequested ? requestingService : service()).service
-    let affected = convergence.setOccupiedAddresses(occupiedAddresses(["a": ["203.0.113.0"]]))
+    let affected = convergence.base.setOccupiedAddresses(occupiedAddresses(["a": ["203.0.113.0"]]))
     #expect(affected.map(\.name) == ["web"])
     let decision = convergence.converge(web)
     #expect(decision.reasons == [.addressOfNode] && decision.update == nil)
@@ -52,7 +52,7 @@ struct NodeInterfaceAddressesTests {
 
   /// Returns a controller with the pool `203.0.113.0/30`, whose nodes are attached to a subnet.
   private func convergence(subnet: String, layer2: Bool = true, bgp: Bool = false)
-    -> ServiceConvergence
+    -> ClockedConvergence
   {
     let metadata = ObjectMeta(name: "all", namespace: testNamespace)
     var sources = ConfigurationSources(
@@ -60,7 +60,7 @@ struct NodeInterfaceAddressesTests {
       l2Advertisements: layer2 ? [L2Advertisement(metadata: metadata)] : [],
       bgpAdvertisements: bgp ? [BGPAdvertisement(metadata: metadata)] : [])
     sources.occupiedAddresses = occupiedAddresses(["a": []], subnets: [subnet])
-    var (assembler, convergence) = (ConfigurationAssembler(), ServiceConvergence())
+    var (assembler, convergence) = (ConfigurationAssembler(), ClockedConvergence())
     _ = convergence.configure(assembler.assemble(sources))
     return convergence
   }
@@ -89,14 +89,14 @@ struct NodeInterfaceAddressesTests {
 
   @Test func `A network address stays reserved while the only speaker restarts`() {
     var convergence = convergence(subnet: "203.0.113.0/30")
-    _ = convergence.setOccupiedAddresses(occupiedAddresses([:]))
+    _ = convergence.base.setOccupiedAddresses(occupiedAddresses([:]))
     #expect(convergence.settle(service("first")).service.ingressIPs == ["203.0.113.1"])
-    _ = convergence.setOccupiedAddresses(occupiedAddresses(["a": []], subnets: []))
+    _ = convergence.base.setOccupiedAddresses(occupiedAddresses(["a": []], subnets: []))
     #expect(convergence.settle(service("second")).service.ingressIPs == ["203.0.113.0"])
   }
 
   @Test func `A pool that has only addresses of nodes is used`() {
-    var convergence = ServiceConvergence()
+    var convergence = ClockedConvergence()
     var occupied = occupiedAddresses(["a": ["203.0.113.1"], "b": ["203.0.113.2"]])
     occupied.apiServers = [ip("203.0.113.1")]
     var assembler = ConfigurationAssembler()

@@ -32,8 +32,8 @@ struct PlatformAddressTests {
 
   @Test(arguments: declarations)
   func `A declared address is assigned only on request`(declaration: JSONValue) throws {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29"]))
-    _ = convergence.setOccupiedAddresses(try occupiedAddresses(declaration))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.0/29"]))
+    _ = convergence.base.setOccupiedAddresses(try occupiedAddresses(declaration))
     #expect(convergence.settle(service("first")).service.ingressIPs == ["203.0.113.1"])
     let requesting = service(annotations: ["metallb.io/loadBalancerIPs": "203.0.113.0"])
     #expect(convergence.settle(requesting).service.ingressIPs == ["203.0.113.0"])
@@ -43,9 +43,9 @@ struct PlatformAddressTests {
   func `A Service keeps an address that is declared later, with a warning`(declaration: JSONValue)
     throws
   {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.0/29"]))
     let web = convergence.settle(service()).service
-    let affected = convergence.setOccupiedAddresses(try occupiedAddresses(declaration))
+    let affected = convergence.base.setOccupiedAddresses(try occupiedAddresses(declaration))
     #expect(affected.map(\.name) == ["web"])
     let decision = convergence.converge(web)
     #expect(decision.reasons == [.addressOfPlatform] && decision.update == nil)
@@ -56,8 +56,8 @@ struct PlatformAddressTests {
       "metadata": ["name": "a"],
       "status": ["addresses": [["type": "InternalIP", "address": "203.0.113.0"]]],
     ]
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/32"]))
-    _ = convergence.setOccupiedAddresses(
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.0/32"]))
+    _ = convergence.base.setOccupiedAddresses(
       try occupiedAddresses(Self.declarations[0], nodes: [node.decode(Node.self)]))
     #expect(convergence.settle(service()).service.ingressIPs.isEmpty)
   }

@@ -13,7 +13,7 @@ import Testing
   private static let manual = pool(
     "manual", ["198.51.100.0/29", "2001:db8:1::/125"], autoAssign: false)
   private static let first = ["203.0.113.1", "2001:db8::1"]
-  private var convergence = ServiceConvergence(gold, manual)
+  private var convergence = ClockedConvergence(gold, manual)
 
   private mutating func create(_ name: String, in namespace: String = "default") -> [String] {
     var service = dualStackService(name)
@@ -28,7 +28,7 @@ import Testing
 
   private mutating func restart(with record: [String: String], adopting services: [Service] = []) {
     let now = convergence.now
-    convergence = ServiceConvergence()
+    convergence = ClockedConvergence()
     convergence.now = now
     convergence.configure([Self.gold, Self.manual], record: record)
     convergence.adopt(services)
@@ -133,7 +133,7 @@ import Testing
     convergence.configure([pool("gold", ["203.0.113.1-203.0.113.2"])])
     let sharers = (1...100).map { entry("s\($0)", host: 1, at: Int64($0)) }
     convergence.restoreRetentions(sharers + [entry("other", host: 2, at: 50)])
-    for entry in sharers.dropFirst() { convergence.forgetRetention(entry) }
+    for entry in sharers.dropFirst() { convergence.base.forgetRetention(entry) }
     #expect(create("a") + create("b") == ["203.0.113.2", "203.0.113.1"])
   }
 
@@ -213,14 +213,14 @@ import Testing
       web.spec?.loadBalancerIP = "10.0.0.\(host)"
       web = convergence.settle(web).service
     }
-    #expect(convergence.limitRetentions().count == 16)
+    #expect(convergence.base.limitRetentions().count == 16)
   }
 
   @Test func `A record with only retentions opens whole, and is stored unchanged`() {
     let record = [
       "default.a": "203.0.113.2,2001:db8::2 2027-01-05T10:00:00Z", "default.web": "203.0.113.1",
     ]
-    var convergence = ServiceConvergence()
+    var convergence = ClockedConvergence()
     convergence.now = Timestamp("2027-01-07T10:00:00Z")
     convergence.configure([poolWithExtensions(Self.gold, .init(retainFor: "72h"))], record: record)
     convergence.adopt([service(addresses: ["203.0.113.1"])])
@@ -233,7 +233,7 @@ import Testing
     delete("a")
     let web = service(addresses: ["192.0.2.1"], pool: "old")
     var before = AssignmentPlanTests.assessment(of: [Self.gold, pool("old", ["192.0.2.1"])])
-    before.retainedAddresses = convergence.limitRetentions()
+    before.retainedAddresses = convergence.base.limitRetentions()
     let after = AssignmentPlanTests.assessment(of: [Self.gold])
     let plan = AssignmentPlan(services: [web], before: before, after: after)
     #expect(plan.changes.map(\.after) == [["203.0.113.2"]])

@@ -16,7 +16,7 @@ struct ServiceConvergenceLifecycleTests {
   // MARK: Startup
 
   @Test func `At startup, existing addresses are adopted oldest first before any are allocated`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0-203.0.113.1"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.0-203.0.113.1"]))
     let newer = service("a", created: 3, addresses: ["203.0.113.0"], pool: "gold")
     let old = service("b", created: 2, addresses: ["203.0.113.0"], pool: "gold")
     let waiting = service("c", created: 1)
@@ -32,7 +32,7 @@ struct ServiceConvergenceLifecycleTests {
   // MARK: Pool changes
 
   @Test func `Shrinking a pool reassigns only the Services that lose their address`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let first = convergence.settle(service("first")).service
     let second = convergence.settle(service("second")).service
     convergence.configure([pool("gold", ["203.0.113.1-203.0.113.7"])])
@@ -43,7 +43,7 @@ struct ServiceConvergenceLifecycleTests {
   }
 
   @Test func `Renaming a pool keeps its addresses and updates the pool annotation`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let web = convergence.settle(service()).service
     convergence.configure([pool("golden", ["203.0.113.0/29"])])
     let (decision, renamed) = convergence.settle(web)
@@ -53,14 +53,14 @@ struct ServiceConvergenceLifecycleTests {
   }
 
   @Test func `Disabling autoAssign does not release addresses`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let web = convergence.settle(service()).service
     convergence.configure([pool("gold", ["203.0.113.0/29"], autoAssign: false)])
     #expect(convergence.settle(web).decision.update == nil)
   }
 
   @Test func `A Service moves to another pool when its pool no longer selects it`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let web = convergence.settle(service()).service
     convergence.configure([
       pool("gold", ["203.0.113.0/29"], allocation: .init(namespaces: ["other"])),
@@ -72,14 +72,14 @@ struct ServiceConvergenceLifecycleTests {
   }
 
   @Test func `Enabling avoidBuggyIPs reassigns Services with excluded addresses`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let web = convergence.settle(service()).service
     convergence.configure([pool("gold", ["203.0.113.0/29"], avoidBuggyIPs: true)])
     #expect(convergence.settle(web).service.ingressIPs == ["203.0.113.1"])
   }
 
   @Test func `Removing a family from a pool releases both addresses of a dual-stack Service`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29", "2001:db8::/125"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.0/29", "2001:db8::/125"]))
     let web = convergence.settle(dualStackService()).service
     convergence.configure([gold])
     let (decision, moved) = convergence.settle(web)
@@ -88,7 +88,7 @@ struct ServiceConvergenceLifecycleTests {
   }
 
   @Test func `Adding a family to a pool gives a dual-stack Service its second address`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let web = convergence.settle(dualStackService()).service
     #expect(web.ingressIPs == ["203.0.113.0"])
     convergence.configure([pool("gold", ["203.0.113.0/29", "2001:db8::/125"])])
@@ -98,7 +98,7 @@ struct ServiceConvergenceLifecycleTests {
   // MARK: Invalid configuration
 
   @Test func `Services keep their addresses while their pool is invalid, even after a restart`() {
-    var convergence = ServiceConvergence()
+    var convergence = ClockedConvergence()
     var assembler = ConfigurationAssembler()
     let broken = pool("gold", ["203.0.113.0/29", "x"])
     _ = convergence.configure(
@@ -118,7 +118,7 @@ struct ServiceConvergenceLifecycleTests {
 
   @Test(arguments: [["203.0.113.3", "192.0.2.7", "192.0.2.8"], ["203.0.113.3", "192.0.2.7"]])
   func `Unmanaged addresses are not claimed while a pool is invalid`(addresses: [String]) {
-    var convergence = ServiceConvergence()
+    var convergence = ClockedConvergence()
     var assembler = ConfigurationAssembler()
     let silver = pool("silver", ["198.51.100.0/29"])
     let web = service(
@@ -143,7 +143,7 @@ struct ServiceConvergenceLifecycleTests {
   }
 
   @Test func `A Service with only unmanaged addresses and no pool annotation gets an address`() {
-    var convergence = ServiceConvergence()
+    var convergence = ClockedConvergence()
     var assembler = ConfigurationAssembler()
     _ = convergence.configure(
       assembler.assemble(
@@ -153,7 +153,7 @@ struct ServiceConvergenceLifecycleTests {
   }
 
   @Test func `Deleting a pool takes effect only after all invalid pools are fixed`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     var assembler = ConfigurationAssembler()
     let web = convergence.settle(service()).service
     _ = convergence.configure(
@@ -173,21 +173,21 @@ struct ServiceConvergenceLifecycleTests {
       ("", nil, true), ("", "x", false),
     ] as [(String?, String?, Bool)])
   func `Only the configured class is handled`(ownClass: String?, class: String?, isHandled: Bool) {
-    var convergence = ServiceConvergence(gold, loadBalancerClass: ownClass)
+    var convergence = ClockedConvergence(gold, loadBalancerClass: ownClass)
     let decision = convergence.converge(service { $0.spec?.loadBalancerClass = `class` })
     #expect((decision.update != nil) == isHandled)
     #expect((decision.outcome == .ignored) == !isHandled)
   }
 
   @Test func `A Service of another class is ignored regardless of its status`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let decision = convergence.converge(
       service(addresses: ["203.0.113.1"], pool: "gold") { $0.spec?.loadBalancerClass = "x" })
     #expect(decision == ServiceDecision(outcome: .ignored))
   }
 
   @Test func `A Service that no longer matches the class releases its address`() {
-    var convergence = ServiceConvergence(gold, loadBalancerClass: "x")
+    var convergence = ClockedConvergence(gold, loadBalancerClass: "x")
     var web = convergence.settle(service { $0.spec?.loadBalancerClass = "x" }).service
     web.spec?.type = "ClusterIP"
     web.spec?.loadBalancerClass = nil
@@ -202,16 +202,16 @@ struct ServiceConvergenceLifecycleTests {
   // MARK: Waiting
 
   @Test func `A deletion frees an address for the oldest waiting Service`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.1"]))
     _ = convergence.settle(service("holder"))
     for (name, age) in [("young", 3), ("old", 2), ("middle", 2)] as [(String, Int64)] {
       _ = convergence.settle(service(name, created: age))
     }
-    _ = convergence.retryPending()
+    _ = convergence.base.retryPending()
     #expect(!convergence.shouldRetryPending)
     convergence.forget(key("holder"))
     #expect(convergence.shouldRetryPending)
-    #expect(convergence.retryPending() == [key("middle")])
+    #expect(convergence.base.retryPending() == [key("middle")])
     #expect(!convergence.shouldRetryPending)
     let (decision, served) = convergence.settle(service("middle", created: 2))
     #expect(served.ingressIPs == ["203.0.113.1"])
@@ -220,18 +220,18 @@ struct ServiceConvergenceLifecycleTests {
   }
 
   @Test func `Moving a Service to another pool frees its address for a waiting Service`() {
-    var convergence = ServiceConvergence(
+    var convergence = ClockedConvergence(
       pool("gold", ["203.0.113.1"]), pool("silver", ["198.51.100.1"], autoAssign: false))
     var holder = convergence.settle(service("holder")).service
     _ = convergence.settle(service("waiter"))
     holder.metadata.annotations["metallb.io/address-pool"] = "silver"
     _ = convergence.settle(holder)
     #expect(convergence.shouldRetryPending)
-    #expect(convergence.retryPending() == [key("waiter")])
+    #expect(convergence.base.retryPending() == [key("waiter")])
   }
 
   @Test func `A released port goes to a Service that is waiting for it`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.1"]))
     let shared = ["metallb.io/allow-shared-ip": "k"]
     var holder = service("holder", annotations: shared)
     holder.spec?.ports = [Service.Port(port: 80), Service.Port(port: 81)]
@@ -241,25 +241,25 @@ struct ServiceConvergenceLifecycleTests {
     #expect(rejected.reasons == [.allocationFailed])
     holder.spec?.ports = [Service.Port(port: 80)]
     _ = convergence.settle(holder)
-    #expect(convergence.retryPending() == [key("waiter")])
+    #expect(convergence.base.retryPending() == [key("waiter")])
   }
 
   @Test func `A Service waiting for a second family gets it when an address is freed`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29", "2001:db8::1"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.0/29", "2001:db8::1"]))
     _ = convergence.settle(service("holder", clusterIPs: ["fd96::2"]))
     let (first, web) = convergence.settle(dualStackService())
     #expect(web.ingressIPs == ["203.0.113.0"])
     #expect(first.reasons == [.ipAllocated, .additionalAssignFailed])
     #expect(convergence.settle(web).decision.reasons == [])
     convergence.forget(key("holder"))
-    #expect(convergence.retryPending() == [key("web")])
+    #expect(convergence.base.retryPending() == [key("web")])
     let (decision, complete) = convergence.settle(web)
     #expect(complete.ingressIPs == ["203.0.113.0", "2001:db8::1"])
     #expect(decision.reasons == [.ipAllocated])
   }
 
   @Test func `A Service stops waiting when it is deleted or changes its type`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.1"]))
     _ = convergence.settle(service("holder"))
     _ = convergence.settle(service("a"))
     _ = convergence.settle(service("b"))
@@ -275,7 +275,7 @@ struct ServiceConvergenceLifecycleTests {
     @Test func `An address requested by ten thousand Services goes to the oldest first`()
       throws
     {
-      var convergence = ServiceConvergence(pool("a", ["10.0.0.0/24"]))
+      var convergence = ClockedConvergence(pool("a", ["10.0.0.0/24"]))
       let services = (0..<10_000).map { index in
         service(
           "s\(index)", created: Int64(index),
@@ -295,7 +295,7 @@ struct ServiceConvergenceLifecycleTests {
       // An unchanged failure is reported only once.
       #expect(services.dropFirst().allSatisfy { convergence.settle($0).decision.events.isEmpty })
       convergence.forget(ServiceKey(namespace: "default", name: "s0"))
-      #expect(convergence.retryPending() == [ServiceKey(namespace: "default", name: "s1")])
+      #expect(convergence.base.retryPending() == [ServiceKey(namespace: "default", name: "s1")])
       #expect(convergence.pendingRequests.count == 9998)
     }
   }

@@ -41,7 +41,7 @@ struct ClusterModel {
   /// The Services as stored in the API server.
   var services: [String: Service] = [:]
   var pools: [IPAddressPool] = []
-  var convergence = ServiceConvergence()
+  var convergence = ClockedConvergence()
   /// The controller's clock, or `nil` if there are no grace periods.
   var now: Timestamp? { didSet { convergence.now = now } }
   var queue: Set<String> = []
@@ -135,7 +135,7 @@ struct ClusterModel {
         convergence.forget(key)
         continue
       }
-      if service != known[name] || !convergence.isSettled(key) { outdated.append(service) }
+      if service != known[name] || !convergence.base.isSettled(key) { outdated.append(service) }
     }
     convergence.readopt(outdated)
     queue.formUnion(outdated.map(\.metadata.name))
@@ -186,11 +186,11 @@ struct ClusterModel {
     for seconds: Int64 in [1000, 2000, 3000] {
       let time = Timestamp(seconds: seconds)
       now = time
-      queue.formUnion(convergence.confirmConfiguration(at: time).map(\.name))
+      queue.formUnion(convergence.base.confirmConfiguration(at: time).map(\.name))
       if !settle() { earlierViolations.append("no end of changes after the grace period") }
     }
     now = nil
-    _ = convergence.confirmConfiguration(at: Timestamp(seconds: 0))
+    _ = convergence.base.confirmConfiguration(at: Timestamp(seconds: 0))
   }
 
   mutating func createService(named name: String? = nil) {
@@ -261,7 +261,9 @@ struct ClusterModel {
     convergence.configure(pools, record: record)
     var full = convergence
     full.adopt(services.values)
-    let unsettled = services.filter { !convergence.isSettled(ServiceKey($0.value.namespacedName)) }
+    let unsettled = services.filter {
+      !convergence.base.isSettled(ServiceKey($0.value.namespacedName))
+    }
     convergence.adopt(unsettled.values)
     queue.formUnion(unsettled.keys)
     // Skipping the settled Services has the same result as a full recomputation.
@@ -276,7 +278,7 @@ struct ClusterModel {
 
   mutating func restart() {
     let record = convergence.record()
-    convergence = ServiceConvergence()
+    convergence = ClockedConvergence()
     convergence.now = now
     reconfigure(record: record)
   }
@@ -291,7 +293,7 @@ struct ClusterModel {
       queue.remove(name)
       reconcile(name)
       if convergence.shouldRetryPending {
-        queue.formUnion(convergence.retryPending().map(\.name))
+        queue.formUnion(convergence.base.retryPending().map(\.name))
       }
     }
     return false

@@ -15,13 +15,13 @@ struct ServiceConvergenceTests {
   // MARK: Type, pools and cluster IPs
 
   @Test func `Services are ignored until the first configuration is applied`() {
-    var convergence = ServiceConvergence()
+    var convergence = ClockedConvergence()
     let decision = convergence.converge(service(addresses: ["203.0.113.1"]))
     #expect(decision == ServiceDecision(outcome: .ignored))
   }
 
   @Test func `A Service that changes to another type releases its address`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     var web = convergence.settle(service()).service
     #expect(web.ingressIPs == ["203.0.113.0"])
     web.spec?.type = "ClusterIP"
@@ -34,7 +34,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `Node addresses are assigned only on request, with a warning event`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let old = convergence.settle(service("old")).service
     #expect(old.ingressIPs == ["203.0.113.0"])
     var status = Node.Status()
@@ -42,7 +42,7 @@ struct ServiceConvergenceTests {
       NodeAddress(type: "InternalIP", address: $0)
     }
     let occupied = OccupiedAddresses([Node(metadata: ObjectMeta(name: "worker-1"), status: status)])
-    #expect(convergence.setOccupiedAddresses(occupied).map(\.name) == ["old"])
+    #expect(convergence.base.setOccupiedAddresses(occupied).map(\.name) == ["old"])
     let again = convergence.converge(old)
     #expect(again.reasons == [.addressOfNode] && again.update == nil)
     #expect(again.events.first?.message.contains("worker-1") == true)
@@ -57,7 +57,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `No address is released while there are no pools`() {
-    var convergence = ServiceConvergence()
+    var convergence = ClockedConvergence()
     convergence.configure([])
     let decision = convergence.converge(service(addresses: ["203.0.113.1"], pool: "gold"))
     #expect(decision.outcome == .failed(.noPools))
@@ -67,7 +67,7 @@ struct ServiceConvergenceTests {
 
   @Test(arguments: [[], [""]])
   func `The address is released if the Service has no cluster IP`(clusterIPs: [String]) {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let decision = convergence.converge(
       service(clusterIPs: clusterIPs, addresses: ["203.0.113.1"], pool: "gold"))
     #expect(decision.outcome == .failed(.families(.noClusterIP)))
@@ -77,7 +77,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `RequireDualStack in a single-stack cluster fails with an event`() {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     let web = service(addresses: ["203.0.113.1"], pool: "gold") {
       $0.spec?.ipFamilyPolicy = "RequireDualStack"
     }
@@ -91,7 +91,7 @@ struct ServiceConvergenceTests {
   // MARK: Reading the status
 
   @Test func `A Service whose status was cleared gets its address back`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     _ = convergence.settle(service("other"))
     let web = convergence.settle(service("web")).service
     #expect(web.ingressIPs == ["203.0.113.1"])
@@ -101,7 +101,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A claim is kept until it has been written to the status`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     _ = convergence.settle(service("other"))
     #expect(convergence.converge(service("web")).update?.ingressIPs == ["203.0.113.1"])
     convergence.forget(ServiceKey(namespace: "default", name: "other"))
@@ -115,14 +115,14 @@ struct ServiceConvergenceTests {
       ["203.0.113.3", "203.0.113.2"], ["203.0.113.3", "2001:db8::1", "203.0.113.2"],
     ])
   func `If the status has several addresses of one family, the first is kept`(addresses: [String]) {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     let (decision, web) = convergence.settle(service(addresses: addresses))
     #expect(decision.reasons == [])
     #expect(web.ingressIPs == ["203.0.113.3"])
   }
 
   @Test func `An invalid address in the status is replaced`() {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     let (decision, web) = convergence.settle(service(addresses: ["nonsense"], pool: "gold"))
     #expect(decision.reasons == [.noLBIPsIPFamily, .ipAllocated])
     #expect(web.ingressIPs == ["203.0.113.0"])
@@ -130,7 +130,7 @@ struct ServiceConvergenceTests {
 
   @Test(arguments: [["None"], ["10.96.0.1", "10.96.0.2"], ["10.96.0.1", "fd96::1", "10.96.0.2"]])
   func `Invalid cluster IPs leave the status unchanged`(clusterIPs: [String]) {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let decision = convergence.converge(
       service(clusterIPs: clusterIPs, addresses: ["203.0.113.1"], pool: "gold"))
     #expect(decision.outcome == .failed(.families(.invalidClusterIPs(clusterIPs))))
@@ -139,7 +139,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `An address of the wrong family is replaced without a ClearAssignment event`() {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     let (decision, web) = convergence.settle(
       service(clusterIPs: ["fd96::1"], addresses: ["203.0.113.1"], pool: "gold"))
     #expect(web.ingressIPs == ["2001:db8::"])
@@ -148,7 +148,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A PreferDualStack Service keeps its address if only one family is available`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let (decision, web) = convergence.settle(
       dualStackService(addresses: ["203.0.113.3"], pool: "gold"))
     #expect(web.ingressIPs == ["203.0.113.3"])
@@ -156,13 +156,13 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A Service that requires two families gets a second address`() {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     let web = convergence.settle(
       dualStackService(policy: "RequireDualStack", addresses: ["203.0.113.3"], pool: "gold")
     ).service
     #expect(web.ingressIPs == ["203.0.113.3", "2001:db8::"])
     // Here the Service's pool has no IPv6 addresses, so the Service moves to another pool.
-    var elsewhere = ServiceConvergence(ipv4Pool, pool("silver", ["198.51.100.1", "2001:db8::1"]))
+    var elsewhere = ClockedConvergence(ipv4Pool, pool("silver", ["198.51.100.1", "2001:db8::1"]))
     let moved = elsewhere.settle(
       dualStackService(policy: "RequireDualStack", addresses: ["203.0.113.3"], pool: "gold")
     ).service
@@ -171,7 +171,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A Service that changes to single-stack keeps the address of the remaining family`() {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     let pair = dualStackService(addresses: ["203.0.113.3", "2001:db8::2"], pool: "gold")
     convergence.adopt([pair])
     var web = pair
@@ -182,7 +182,7 @@ struct ServiceConvergenceTests {
     #expect(decision.reasons == [])
     #expect(convergence.allocator.services(on: ip("203.0.113.3")) == [])
     // The remaining address is also kept if the address request is invalid.
-    var restarted = ServiceConvergence(dualStackPool)
+    var restarted = ClockedConvergence(dualStackPool)
     restarted.adopt([pair])
     web.metadata.annotations["metallb.io/loadBalancerIPs"] = "nonsense"
     let (rejection, kept) = restarted.settle(web)
@@ -192,7 +192,7 @@ struct ServiceConvergenceTests {
 
   @Test(arguments: ["198.51.100.9", "198.51.100.9,2001:db8:1::9"])
   func `A request outside all pools fails and reports the address`(addresses: String) throws {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     let requesting = ["metallb.io/loadBalancerIPs": addresses]
     let web =
       addresses.contains(",")
@@ -208,7 +208,7 @@ struct ServiceConvergenceTests {
   // MARK: Keeping current addresses
 
   @Test func `An existing address is adopted unchanged`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let decision = convergence.converge(service(addresses: ["203.0.113.5"], pool: "gold"))
     #expect(decision.outcome == .assigned(.init(pool: "gold", addresses: [ip("203.0.113.5")])))
     #expect(decision.update == nil)
@@ -216,7 +216,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `The order of dual-stack addresses is never changed`() {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     let web = dualStackService(
       addresses: ["2001:db8::1", "203.0.113.1"], pool: "gold",
       annotations: ["metallb.io/loadBalancerIPs": "203.0.113.1,2001:db8::1"])
@@ -224,7 +224,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `An address that is no longer in any pool is replaced`() throws {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let (decision, web) = convergence.settle(service(addresses: ["198.51.100.1"], pool: "old"))
     #expect(decision.reasons == [.clearAssignment, .ipAllocated])
     let cause = AllocationError.notInAnyPool(try #require(IPAddress("198.51.100.1")))
@@ -235,7 +235,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `When a change breaks address sharing, the changed Service loses the address`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let key = ["metallb.io/allow-shared-ip": "k"]
     var old = convergence.settle(service("old", created: 1, annotations: key, port: 80)).service
     let newer = convergence.settle(
@@ -251,7 +251,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `When two Services have the same address, the older one keeps it`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let newer = convergence.settle(service("young", created: 2)).service
     let old = convergence.converge(
       service("old", created: 1, addresses: newer.ingressIPs, pool: "gold"))
@@ -263,7 +263,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A changed Service loses its shared address even if the first write fails`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.1"]))
     let key = ["metallb.io/allow-shared-ip": "k"]
     var old = convergence.settle(service("old", created: 1, annotations: key, port: 80)).service
     let newer = convergence.settle(
@@ -279,7 +279,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A younger Service never takes an address from an older one`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let old = convergence.settle(service("old", created: 1)).service
     let (decision, newer) = convergence.settle(
       service("young", created: 2, addresses: old.ingressIPs, pool: "gold"))
@@ -290,7 +290,7 @@ struct ServiceConvergenceTests {
   // MARK: Requested pool, requested addresses and second family
 
   @Test func `Requesting a different pool moves the Service`() {
-    var convergence = ServiceConvergence(ipv4Pool, pool("silver", ["198.51.100.0/29"]))
+    var convergence = ClockedConvergence(ipv4Pool, pool("silver", ["198.51.100.0/29"]))
     let (decision, web) = convergence.settle(
       service(
         addresses: ["203.0.113.1"], pool: "gold",
@@ -301,7 +301,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `An invalid address request keeps the current address`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let decision = convergence.converge(
       service(
         addresses: ["203.0.113.1"], pool: "gold",
@@ -313,7 +313,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `Requesting a different address moves the Service`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let web = convergence.settle(
       service(addresses: ["203.0.113.1"], pool: "gold") { $0.spec?.loadBalancerIP = "203.0.113.6" }
     ).service
@@ -321,7 +321,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `An address of the second family is appended from the same pool`() {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     let (decision, web) = convergence.settle(
       dualStackService(addresses: ["203.0.113.3"], pool: "gold"))
     #expect(web.ingressIPs == ["203.0.113.3", "2001:db8::"])
@@ -330,7 +330,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `PreferDualStack in a single-stack cluster does not flap`() {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     var web = service { $0.spec?.ipFamilyPolicy = "PreferDualStack" }
     web = convergence.settle(web).service
     #expect(web.ingressIPs == ["203.0.113.0"])
@@ -338,7 +338,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A Service that requests only its current address gets no second one`() {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     let web = dualStackService(
       addresses: ["203.0.113.3"], pool: "gold",
       annotations: ["metallb.io/loadBalancerIPs": "203.0.113.3"])
@@ -348,14 +348,14 @@ struct ServiceConvergenceTests {
   // MARK: Allocation
 
   @Test func `New dual-stack addresses list IPv4 first`() {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     var web = dualStackService()
     web.spec?.ipFamilies = ["IPv6", "IPv4"]
     #expect(convergence.converge(web).update?.ingressIPs == ["203.0.113.0", "2001:db8::"])
   }
 
   @Test func `A Service that cannot get an address waits, and the reason is reported once`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.1-203.0.113.2"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.1-203.0.113.2"]))
     _ = convergence.settle(service("first"))
     _ = convergence.settle(service("other"))
     let decision = convergence.settle(service("second")).decision
@@ -374,7 +374,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A failure event is repeated until the decision is confirmed`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.1"]))
     _ = convergence.settle(service("first"))
     #expect(convergence.converge(service("second")).reasons == [.allocationFailed])
     #expect(convergence.converge(service("second")).reasons == [.allocationFailed])
@@ -405,7 +405,7 @@ struct ServiceConvergenceTests {
   // MARK: Status and annotations
 
   @Test func `Deprecated annotations are reported only when the Service is updated`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let (decision, web) = convergence.settle(
       service(annotations: [
         "metallb.universe.tf/address-pool": "gold", "metallb.universe.tf/allow-shared-ip": "k",
@@ -415,7 +415,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `Ingress entries from other controllers are kept and listed last`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     var web = service()
     web.status = Service.Status(
       loadBalancer: .init(ingress: [
@@ -442,7 +442,7 @@ struct ServiceConvergenceTests {
   /// replaced.
   @Test(arguments: [["198.51.100.0"], ["198.51.100.0", "2001:db8:9::1"]])
   func `An unannotated address from a deleted pool is replaced`(addresses: [String]) {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let first = convergence.settle(service(addresses: addresses))
     #expect(first.service.ingressIPs == ["203.0.113.0"])
     #expect(first.decision.reasons == [.ipAllocated, .clearAssignment])
@@ -450,7 +450,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `An unannotated address is kept until a replacement is available`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29"], autoAssign: false))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.0/29"], autoAssign: false))
     let old = service(addresses: ["198.51.100.0"])
     let first = convergence.settle(old)
     #expect(first.decision.reasons == [.allocationFailed])
@@ -465,14 +465,14 @@ struct ServiceConvergenceTests {
     }, service(addresses: ["192.0.2.7", "192.0.2.8"]),
   ])
   func `Addresses assigned by another load balancer are kept`(web: Service) {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let first = convergence.settle(web)
     #expect(first.service.ingressIPs == ["203.0.113.0"] + web.ingressIPs)
     #expect(first.decision.reasons == [.ipAllocated, .foreignIngress])
   }
 
   @Test func `Fields that the API server adds to ingress entries are preserved`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let web = service(addresses: ["203.0.113.1"], pool: "gold") {
       $0.status?.loadBalancer?.ingress?[0].ipMode = "VIP"
     }
@@ -480,7 +480,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A missing pool annotation is written`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let web = convergence.settle(service(addresses: ["203.0.113.1"])).service
     #expect(web.allocatedFromPool == "gold")
   }
@@ -495,7 +495,7 @@ struct ServiceConvergenceTests {
     ("metallb.io/allow-shraed-ip", "metallb.io/allow-shared-ip"),
   ])
   func `An unrecognized annotation is reported once`(key: String, suggestion: String?) {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     let web = service(annotations: [key: key.hasSuffix("IP") ? "203.0.113.0" : "gold"])
     let (decision, written) = convergence.settle(web)
     #expect(decision.reasons == [.ipAllocated, .unknownAnnotation])
@@ -516,12 +516,12 @@ struct ServiceConvergenceTests {
   private static let addressCountAnnotation = "metallb.io/addresses"
 
   @Test func `A Service gets and keeps the number of addresses that it requests`() {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     var web = convergence.settle(service(annotations: [Self.addressCountAnnotation: "3"])).service
     #expect(web.ingressIPs == ["203.0.113.0", "203.0.113.1", "203.0.113.2"])
     #expect(convergence.settle(web).decision.update == nil)
     // The addresses survive a restart.
-    var next = ServiceConvergence(ipv4Pool)
+    var next = ClockedConvergence(ipv4Pool)
     next.adopt([web])
     #expect(next.settle(service("other")).service.ingressIPs == ["203.0.113.3"])
     #expect(next.settle(web).decision.update == nil)
@@ -534,7 +534,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `The address count applies to each family`() {
-    var convergence = ServiceConvergence(dualStackPool)
+    var convergence = ClockedConvergence(dualStackPool)
     let web = service(
       clusterIPs: ["10.96.0.1", "fd00::1"], annotations: [Self.addressCountAnnotation: "2"]
     ) {
@@ -546,14 +546,14 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A Service gets the available addresses first and the rest when they are freed`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/31"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.0/31"]))
     let competitor = convergence.settle(service("rival")).service
     let (decision, web) = convergence.settle(
       service(annotations: [Self.addressCountAnnotation: "2"]))
     #expect(web.ingressIPs == ["203.0.113.1"])
     #expect(decision.reasons.contains(.additionalAssignFailed))
     convergence.forget(ServiceKey(competitor.namespacedName))
-    #expect(convergence.retryPending() == [ServiceKey(web.namespacedName)])
+    #expect(convergence.base.retryPending() == [ServiceKey(web.namespacedName)])
     #expect(convergence.settle(web).service.ingressIPs == ["203.0.113.1", "203.0.113.0"])
   }
 
@@ -563,7 +563,7 @@ struct ServiceConvergenceTests {
     ["metallb.io/addresses": "2", "metallb.io/loadBalancerIPs": "203.0.113.5"],
   ])
   func `An invalid count is reported and releases no addresses`(annotations: [String: String]) {
-    var convergence = ServiceConvergence(ipv4Pool)
+    var convergence = ClockedConvergence(ipv4Pool)
     var web = convergence.settle(service(annotations: [Self.addressCountAnnotation: "2"])).service
     web.metadata.annotations.merge(annotations) { $1 }
     let (decision, after) = convergence.settle(web)

@@ -22,11 +22,11 @@ struct SettledServiceTests {
       ([], 3),
     ]
     for row in rows {
-      var convergence = ServiceConvergence(original)
+      var convergence = ClockedConvergence(original)
       // The fourth Service is pending, so every change reaches it.
       let services = (0..<4).map { convergence.settle(service("s\($0)")).service }
       convergence.configure(row.pools)
-      let unsettled = services.filter { !convergence.isSettled(ServiceKey($0.namespacedName)) }
+      let unsettled = services.filter { !convergence.base.isSettled(ServiceKey($0.namespacedName)) }
       #expect(unsettled.count == row.affected + 1, "\(row.pools)")
 
       var assembler = ConfigurationAssembler()

@@ -29,7 +29,7 @@ private func requestingService(_ name: String, _ address: String, namespace: Str
   }
 }
 
-extension ServiceConvergence {
+extension ClockedConvergence {
   /// Converges the Service and returns its addresses.
   fileprivate mutating func settledAddresses(of service: Service) -> [String] {
     settle(service).service.ingressIPs
@@ -43,13 +43,13 @@ extension ServiceConvergence {
 @Suite struct LastAddressesTests {
   @Test func `The annotation is written with the status and restores the addresses in order`() {
     let both = pool("gold", ["203.0.113.0/29", "2001:db8::/125"])
-    var first = ServiceConvergence(both)
+    var first = ClockedConvergence(both)
     var exported = first.settle(dualStackService(addresses: ["2001:db8::5", "203.0.113.3"])).service
     #expect(
       exported.metadata.annotations["metallb.io/last-addresses"]
         == "default/web=2001:db8::5,203.0.113.3")
     exported.status = nil
-    var second = ServiceConvergence(both)
+    var second = ClockedConvergence(both)
     #expect(second.settledAddresses(of: exported) == ["2001:db8::5", "203.0.113.3"])
   }
 
@@ -61,7 +61,7 @@ extension ServiceConvergence {
     "default/web=10.0.0.1",  // no pool
   ])
   func `The annotation cannot be used to bypass the allocation rules`(text: String) {
-    var convergence = ServiceConvergence(
+    var convergence = ClockedConvergence(
       gold, pool("manual", ["198.51.100.1"], autoAssign: false),
       pool("team", ["192.0.2.1"], allocation: .init(namespaces: ["team"])))
     _ = convergence.settle(requestingService("holder", "203.0.113.4"))
@@ -72,7 +72,7 @@ extension ServiceConvergence {
 
   @Test(arguments: ["203.0.113.3", "=", "default/web=", "default/web=gold", "web=203.0.113.3"])
   func `A malformed annotation is ignored with an event`(text: String) {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let (decision, result) = convergence.settle(
       service(annotations: ["metallb.io/last-addresses": text]))
     #expect(result.ingressIPs == ["203.0.113.1"])
@@ -87,12 +87,12 @@ extension ServiceConvergence {
       restoredService("previous", "203.0.113.2", created: 3),
       requestingService("explicit", "203.0.113.1"),
     ]
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     if isWaiting {
       for index in 0..<4 { _ = convergence.settle(service("old\(index)")) }
       for service in services { _ = convergence.settle(service) }
       for index in 0..<4 { convergence.delete("old\(index)") }
-      _ = convergence.retryPending()
+      _ = convergence.base.retryPending()
     } else {
       convergence.adopt(services)
     }
@@ -104,14 +104,14 @@ extension ServiceConvergence {
     let migrated = service("migrated", created: 9, addresses: ["10.0.0.7"]) {
       $0.spec?.loadBalancerIP = "203.0.113.1"
     }
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     convergence.adopt([service(), migrated])
     #expect(convergence.settledAddresses(of: service()) == ["203.0.113.2"])
     #expect(convergence.settledAddresses(of: migrated) == ["203.0.113.1"])
   }
 
   @Test func `Services keep their addresses while pools are deleted and restored one at a time`() {
-    var convergence = ServiceConvergence(gold, silver)
+    var convergence = ClockedConvergence(gold, silver)
     convergence.now = Timestamp(seconds: 100)
     let web = convergence.settle(service(addresses: ["198.51.100.3"])).service
     for pools in [[], [gold], [gold, silver]] {
@@ -122,7 +122,7 @@ extension ServiceConvergence {
   }
 
   @Test func `A Service loses its address 30 seconds after the last pool is deleted`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     convergence.now = Timestamp(seconds: 100)
     let web = convergence.settle(service(addresses: ["203.0.113.3"], pool: "gold")).service
     convergence.configure([])
@@ -130,7 +130,8 @@ extension ServiceConvergence {
     convergence.now = Timestamp(seconds: 130)
     let unconfirmed = convergence.settle(web).decision
     #expect(unconfirmed.needsConfigurationCheck && unconfirmed.update == nil)
-    #expect(convergence.confirmConfiguration(at: Timestamp(seconds: 130)).map(\.name) == ["web"])
+    #expect(
+      convergence.base.confirmConfiguration(at: Timestamp(seconds: 130)).map(\.name) == ["web"])
     let released = convergence.settle(web).service
     #expect(released.ingressIPs == [])
     #expect(convergence.settle(released).decision.retryAfter == nil)
@@ -144,14 +145,14 @@ extension ServiceConvergence {
   ) {
     let bronze = pool("bronze", ["192.0.2.1-192.0.2.4"])
     let addresses = ["192.0.2.2", "198.51.100.3", "203.0.113.1"]
-    var convergence = ServiceConvergence(gold, silver, bronze)
+    var convergence = ClockedConvergence(gold, silver, bronze)
     var services = addresses.enumerated().map {
       convergence.settle(service("s\($0.offset)", addresses: [$0.element])).service
     }
     func setPools(_ pools: [IPAddressPool], at seconds: Int64) {
       convergence.now = Timestamp(seconds: seconds)
       convergence.configure(pools)
-      _ = convergence.confirmConfiguration(at: Timestamp(seconds: seconds))
+      _ = convergence.base.confirmConfiguration(at: Timestamp(seconds: seconds))
       convergence.adopt(services)
       services = services.map { convergence.settle($0).service }
     }
@@ -159,7 +160,7 @@ extension ServiceConvergence {
     setPools([], at: 1)
     setPools([], at: delay)
     #expect(services.flatMap(\.ingressIPs) == (delay < 30 ? addresses : []))
-    if restartsController { convergence = ServiceConvergence(gold) }
+    if restartsController { convergence = ClockedConvergence(gold) }
     services.append(service("newcomer"))
     setPools([], at: delay)
     setPools([gold], at: delay + 1)
@@ -174,7 +175,7 @@ extension ServiceConvergence {
   func `A PreferDualStack Service that loses one family moves to a pool with both`(
     remainingRange: String, isRestored: Bool
   ) {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29", "2001:db8::/125"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.0/29", "2001:db8::/125"]))
     var web = convergence.settle(dualStackService()).service
     let pools = [
       pool("gold", [remainingRange]), pool("silver", ["198.51.100.1/32", "2001:db8:1::1/128"]),
@@ -189,7 +190,7 @@ extension ServiceConvergence {
   }
 
   @Test func `A Service that still has its status does not prolong the wait for a restore`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     convergence.now = Timestamp(seconds: 100)
     let web = convergence.settle(service()).service
     convergence.configure([])
@@ -201,7 +202,7 @@ extension ServiceConvergence {
   }
 
   @Test func `A restored Service waits only briefly for a missing pool`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let web = restoredService("web", "198.51.100.3", pool: "silver")
     convergence.now = Timestamp(seconds: 100)
     let decision = convergence.settle(web).decision
@@ -217,11 +218,11 @@ extension ServiceConvergence {
     newcomer: [String], isControllerRunning: Bool
   ) {
     let both = pool("gold", ["203.0.113.0/27", "2001:db8::/123"])
-    var original = ServiceConvergence(both)
+    var original = ClockedConvergence(both)
     let backup = (0..<30).map { original.settle(dualStackService("s\($0)")).service }
     var restored = backup
     for index in restored.indices { restored[index].status = nil }
-    var convergence = ServiceConvergence(both)
+    var convergence = ClockedConvergence(both)
     let first = convergence.settle(service("new", clusterIPs: newcomer)).service
     convergence.now = Timestamp(seconds: 0)
     if !isControllerRunning { convergence.adopt([first] + restored) }
@@ -253,7 +254,7 @@ extension ServiceConvergence {
     partial.status = nil
     var later = restoredService("later", "203.0.113.1", created: 1)
     let both = pool("gold", ["203.0.113.1-203.0.113.3", "2001:db8::3"])
-    var convergence = ServiceConvergence(both)
+    var convergence = ClockedConvergence(both)
     convergence.now = Timestamp(seconds: 100)
     switch order {
     case .servicesLast: break
@@ -273,7 +274,7 @@ extension ServiceConvergence {
   }
 
   @Test func `A pool that replaces another one also serves requests for the old name`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let web = convergence.settle(service(annotations: ["metallb.io/address-pool": "gold"])).service
     let renamed = poolWithExtensions(pool("public", gold.spec.addresses), .init(replaces: ["gold"]))
     for pools in [[gold, renamed], [renamed]] {
@@ -284,7 +285,7 @@ extension ServiceConvergence {
   }
 
   @Test func `A request for a replaced pool uses all of its replacements`() {
-    var convergence = ServiceConvergence(
+    var convergence = ClockedConvergence(
       pool("spare", ["198.51.100.0/28"]),
       poolWithExtensions(pool("x", ["203.0.113.1/32"]), .init(replaces: ["main"])),
       poolWithExtensions(pool("y", ["203.0.113.2/32"]), .init(replaces: ["main"])))
@@ -294,7 +295,7 @@ extension ServiceConvergence {
     let addresses = services.map { convergence.settledAddresses(of: $0) }
     #expect(addresses == [["203.0.113.1"], ["203.0.113.2"], []])
     convergence.delete("b")
-    let retried = convergence.retryPending()
+    let retried = convergence.base.retryPending()
     #expect(retried.map(\.name) == ["c"])
     #expect(convergence.settledAddresses(of: services[2]) == ["203.0.113.2"])
   }
@@ -303,9 +304,9 @@ extension ServiceConvergence {
 @Suite struct RetentionTests {
   private let retainingPool = poolWithExtensions(gold, .init(retainFor: "1h"))
 
-  /// Returns a `ServiceConvergence` in which `a` (203.0.113.1) and then `b` (203.0.113.2) have been deleted.
-  private func makeConvergenceWithDeletedServices() -> ServiceConvergence {
-    var convergence = ServiceConvergence(retainingPool)
+  /// Returns a `ClockedConvergence` in which `a` (203.0.113.1) and then `b` (203.0.113.2) have been deleted.
+  private func makeConvergenceWithDeletedServices() -> ClockedConvergence {
+    var convergence = ClockedConvergence(retainingPool)
     for name in ["a", "b"] { _ = convergence.settle(service(name)) }
     for (name, time) in [("a", Int64(100)), ("b", 200)] {
       convergence.now = Timestamp(seconds: time)
@@ -385,7 +386,7 @@ extension ServiceConvergence {
   }
 
   @Test func `Addresses are retained if the pool is deleted before its Services`() {
-    var convergence = ServiceConvergence(retainingPool)
+    var convergence = ClockedConvergence(retainingPool)
     let services = ["a", "b"].map { convergence.settle(service($0)).service }
     convergence.configure([])
     for service in services { _ = convergence.settle(service) }
@@ -396,7 +397,7 @@ extension ServiceConvergence {
   }
 
   @Test func `A deleted pool without retainFor retains no address`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     _ = convergence.settle(service("a"))
     convergence.configure([silver])
     convergence.delete("a")
@@ -406,7 +407,7 @@ extension ServiceConvergence {
   }
 
   @Test func `Services that shared an address both get it back`() {
-    var convergence = ServiceConvergence(retainingPool)
+    var convergence = ClockedConvergence(retainingPool)
     _ = convergence.settle(service("first"))
     let pair = [53, 54].map {
       service("dns\($0)", annotations: ["metallb.io/allow-shared-ip": "dns"], port: $0)
@@ -447,7 +448,7 @@ extension ServiceConvergence {
 
   @Test(arguments: [false, true])
   func `An externally used address is skipped, and the error names its Service`(isInStatus: Bool) {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let user =
       isInStatus
       ? serviceOfOtherClass(address: "203.0.113.1")
@@ -459,12 +460,12 @@ extension ServiceConvergence {
         == .failed(
           .allocation(.usedExternally(ip("203.0.113.1"), by: ServiceKey(user.namespacedName)))))
     convergence.delete("gateway")
-    let served = convergence.retryPending()
+    let served = convergence.base.retryPending()
     #expect(served.map(\.name) == ["x"])
   }
 
   @Test func `External IPs neither revoke an address nor block a pool of another namespace`() {
-    var convergence = ServiceConvergence(
+    var convergence = ClockedConvergence(
       gold, pool("team", ["192.0.2.1"], allocation: .init(namespaces: ["team"])))
     let web = convergence.settle(service()).service
     var tenant = serviceWithExternalIP("203.0.113.1", type: "ClusterIP")
@@ -481,7 +482,7 @@ extension ServiceConvergence {
   func `External IPs do not take the address of a Service whose status was cleared`(
     isRequested: Bool
   ) {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     var web = convergence.settle(isRequested ? requestingService("web", "203.0.113.1") : service())
       .service
     _ = convergence.settle(serviceWithExternalIP("203.0.113.1", type: "ClusterIP"))
@@ -490,7 +491,7 @@ extension ServiceConvergence {
   }
 
   @Test func `A Service's own external IP is withheld only from other Services`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.1"]))
     let gateway = serviceWithExternalIP("203.0.113.1")
     convergence.adopt([gateway])
     #expect(convergence.settledAddresses(of: service()) == [])
@@ -498,13 +499,13 @@ extension ServiceConvergence {
   }
 
   @Test func `A long list of external IPs causes only a few events`() {
-    var convergence = ServiceConvergence(externalIPPool)
+    var convergence = ClockedConvergence(externalIPPool)
     let tenant = service { $0.spec?.externalIPs = (1...200).map { "192.0.2.\($0)" } }
     #expect(convergence.settle(tenant).decision.events.count < 10)
   }
 
   @Test func `External IPs count as a request only if the pool allows it`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let (decision, existing) = convergence.settle(serviceWithExternalIP("203.0.113.3"))
     #expect(existing.ingressIPs == ["203.0.113.1"])
     #expect(decision.reasons == [.ipAllocated, .addressNotAnnounced])
@@ -519,7 +520,7 @@ extension ServiceConvergence {
   func `A dual-stack Service with one external IP also gets the other family`(
     policy: IPFamilyPolicy
   ) {
-    var convergence = ServiceConvergence(
+    var convergence = ClockedConvergence(
       poolWithExtensions(
         pool("gold", ["203.0.113.0/29", "2001:db8::/125"]), .init(externalIPs: "Request")))
     var gateway = dualStackService(policy: policy)
@@ -528,14 +529,14 @@ extension ServiceConvergence {
   }
 
   @Test func `A Service of merged Gateways has exactly its external IPs, also after a restart`() {
-    var convergence = ServiceConvergence(externalIPPool)
+    var convergence = ClockedConvergence(externalIPPool)
     var gateway = serviceWithExternalIP("203.0.113.3")
     for hosts in [[3, 2], [3, 2, 4], [2, 4], [4]] {
       let addresses = hosts.map { "203.0.113.\($0)" }
       gateway.spec?.externalIPs = addresses
       gateway = convergence.settle(gateway).service
       #expect(gateway.ingressIPs == addresses)
-      var restarted = ServiceConvergence(externalIPPool)
+      var restarted = ClockedConvergence(externalIPPool)
       restarted.adopt([gateway])
       let decision = restarted.converge(gateway)
       #expect(decision.update == nil && decision.events == [])
@@ -543,7 +544,7 @@ extension ServiceConvergence {
   }
 
   @Test func `A Service gets at most 16 of its external IPs of one family`() {
-    var convergence = ServiceConvergence(
+    var convergence = ClockedConvergence(
       poolWithExtensions(pool("gold", ["203.0.113.0/27"]), .init(externalIPs: "Request")))
     var gateway = serviceWithExternalIP("203.0.113.1")
     gateway.spec?.externalIPs = (1...20).map { "203.0.113.\($0)" }
@@ -551,7 +552,7 @@ extension ServiceConvergence {
   }
 
   @Test func `An address outside all pools is reported once`() {
-    var convergence = ServiceConvergence(
+    var convergence = ClockedConvergence(
       poolWithExtensions(
         gold, .init(externalIPs: "Request", announceForClasses: ["example.com/other"])))
     for gateway in [serviceWithExternalIP("192.0.2.9"), serviceOfOtherClass(address: "192.0.2.9")] {

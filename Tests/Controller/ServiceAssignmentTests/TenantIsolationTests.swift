@@ -12,7 +12,7 @@ import Testing
 
   @Test(arguments: ["annotations", "labels", "external IPs"])
   func `Thousands of entries cause only a few events`(field: String) {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let entries = Dictionary(
       uniqueKeysWithValues: (0..<5000).map { ("metallb.io/address-pool\($0)", "") })
     let tenant = service {
@@ -27,7 +27,7 @@ import Testing
   @Test(arguments: ServiceAnnotation.allCases.map(\.key) + ["metallb.io/ip-configured-on-nodes"])
   func `No annotation withholds an address after its Service is deleted`(key: String) {
     for value in ["203.0.113.0", "203.0.113.0=worker", "default/tenant=203.0.113.0", "gold", "3"] {
-      var convergence = ServiceConvergence(gold)
+      var convergence = ClockedConvergence(gold)
       let tenant = convergence.settle(service("tenant", annotations: [key: value])).service
       _ = convergence.settle(tenant)
       convergence.forget(ServiceKey(tenant.namespacedName))
@@ -40,7 +40,7 @@ import Testing
   func `The Service that changed while the controller was down loses a shared address`(
     change: String, created: Int64
   ) {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let key = "metallb.io/allow-shared-ip"
     var tenant = convergence.settle(service("tenant", created: created, annotations: [key: "k"]))
       .service
@@ -56,14 +56,14 @@ import Testing
       tenant.spec?.selector = ["a": "b"]
     default: tenant.metadata.annotations[key] = change == "key" ? "other" : nil
     }
-    var restarted = ServiceConvergence(gold)
+    var restarted = ClockedConvergence(gold)
     restarted.adopt([tenant, victim])
     #expect(restarted.settle(tenant).service.ingressIPs == ["203.0.113.1"])
     #expect(restarted.settle(victim).decision.update == nil)
   }
 
   @Test func `A relist does not give a shared address to the Service that broke the sharing`() {
-    var convergence = ServiceConvergence(gold)
+    var convergence = ClockedConvergence(gold)
     let key = "metallb.io/allow-shared-ip"
     var tenant = convergence.settle(service("tenant", annotations: [key: "k"])).service
     var victim = service("victim", created: 1, annotations: [key: "k"], port: 81)
@@ -76,7 +76,7 @@ import Testing
   }
 
   @Test func `Only a move away from an address that the Service may keep is no revocation`() {
-    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29", "fd00::/125"]))
+    var convergence = ClockedConvergence(pool("gold", ["203.0.113.0/29", "fd00::/125"]))
     var tenant = convergence.settle(dualStackService()).service
     tenant.spec?.clusterIPs = ["10.96.0.1"]
     tenant.spec?.ipFamilyPolicy = "SingleStack"
@@ -89,7 +89,7 @@ import Testing
   }
 
   @Test func `The retentions of one namespace do not displace those of another`() {
-    var convergence = ServiceConvergence(
+    var convergence = ClockedConvergence(
       poolWithExtensions(pool("gold", ["10.0.0.0/16"]), .init(retainFor: "1h")))
     let names = (0..<7000).map { index in
       NamespacedName(
@@ -102,7 +102,7 @@ import Testing
           service: name, addresses: [ip("10.0.\(index / 256).\(index % 256)")],
           retainedSince: Timestamp(seconds: Int64(index)))
       })
-    let entries = convergence.limitRetentions()
+    let entries = convergence.base.limitRetentions()
     #expect(entries.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count } < 1 << 20)
     let stored = Set(entries.map(\.service))
     #expect([0, 1, 6999].map { stored.contains(names[$0]) } == [true, false, true])
@@ -110,7 +110,7 @@ import Testing
   }
 
   @Test func `One namespace causes a limited number of attempts to move replacements`() {
-    var convergence = ServiceConvergence(pool("gold", ["10.0.0.0/32"]))
+    var convergence = ClockedConvergence(pool("gold", ["10.0.0.0/32"]))
     let working = convergence.settle(service("working")).service
     convergence.configure([pool("gold", ["10.1.0.0/32"])])
     let requests = (0..<100).map { service("tenant\($0)") { $0.spec?.loadBalancerIP = "10.1.0.0" } }

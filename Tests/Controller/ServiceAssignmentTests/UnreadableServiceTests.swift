@@ -14,11 +14,11 @@ import Testing
     let encoded = try EncodedObject(parsing: Array(text.utf8))
     #expect((try? encoded.decode(Service.self)) == nil)
     var assembler = ConfigurationAssembler()
-    var convergence = ServiceConvergence()
+    var convergence = ClockedConvergence()
     _ = convergence.configure(
       assembler.assemble(ConfigurationSources(ipAddressPools: [pool("gold", ["192.0.2.1/32"])])))
     let unreadable = service("unreadable").metadata
-    convergence.withholdAddresses(encoded.ingressIPs, ofUnreadable: unreadable)
+    convergence.base.withholdAddresses(encoded.ingressIPs, ofUnreadable: unreadable)
     #expect(convergence.converge(service("new")).update == nil)
     convergence.forget(ServiceKey(unreadable.namespacedName))
     #expect(convergence.converge(service("new")).update?.ingressIPs == ["192.0.2.1"])

@@ -94,9 +94,9 @@ import Testing
     let start = Self.threadCPUSeconds
 
     var convergence = ServiceConvergence(loadBalancerClass: nil)
-    _ = convergence.configure(original.assessment)
-    convergence.adopt(objects.services)
-    #expect(convergence.converge(service).events.count < 10)
+    _ = convergence.configure(original.assessment, now: nil)
+    convergence.adopt(objects.services, now: nil)
+    #expect(convergence.converge(service, now: nil).events.count < 10)
     #expect(
       SpeakerHarness(objects).routes.map(\.prefix) == SpeakerHarness.example.routes.map(\.prefix))
     _ = EndpointProbe.sample(of: service, [slice], on: "node1")

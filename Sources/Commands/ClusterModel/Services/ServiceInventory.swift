@@ -89,15 +89,13 @@ package struct ServiceInventory: Sendable {
 
   package init(_ services: [Service], in cluster: ClusterSnapshot) {
     var convergence = ServiceConvergence(loadBalancerClass: cluster.loadBalancerClass)
-    _ = convergence.configure(cluster.assessment)
+    _ = convergence.configure(cluster.assessment, now: nil)
     for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
     let handled = services.filter {
       $0.spec?.type == .loadBalancer
         && (convergence.isManaged($0) || cluster.announcesDespiteOtherClass($0))
     }
-    convergence.now = cluster.now
-    convergence.adopt(services)
-    convergence.now = nil
+    convergence.adopt(services, now: cluster.now)
     self.convergence = convergence
     let model = AnnouncementModel(cluster)
     infersAnnouncers = cluster.infersAnnouncers
@@ -270,7 +268,7 @@ package struct ServiceInventory: Sendable {
   package var pendingServices: [(name: NamespacedName, failure: ServiceDecision.Failure?)] {
     var convergence = convergence
     return rows.filter { $0.state == .waiting }.map { row in
-      guard case .failed(let failure) = convergence.converge(row.service).outcome else {
+      guard case .failed(let failure) = convergence.converge(row.service, now: nil).outcome else {
         return (row.name, nil)
       }
       return (row.name, failure)

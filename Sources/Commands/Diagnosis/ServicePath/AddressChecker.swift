@@ -30,10 +30,10 @@ package struct AddressChecker: Sendable {
     // Assume that MetalLB handles the Service's load balancer class. A separate check reports a mismatch.
     var convergence = ServiceConvergence(loadBalancerClass: service.spec?.loadBalancerClass)
     convergence.namesAllServices = true
-    _ = convergence.configure(cluster.assessment)
+    _ = convergence.configure(cluster.assessment, now: nil)
     for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
     let others = (otherServices ?? []).filter { $0.namespacedName != service.namespacedName }
-    convergence.adopt(others + [service])
+    convergence.adopt(others + [service], now: nil)
     statusView = convergence.statusView(of: service)
     request = convergence.request(of: service)
     // Release the Service's own addresses, so that they count as free when the pools are evaluated.
@@ -46,10 +46,10 @@ package struct AddressChecker: Sendable {
       var trial = before
       var requesting = service
       requesting.metadata.annotations[ServiceAnnotation.addressPool.key] = pool
-      if case .assigned = trial.converge(requesting).outcome { return true }
+      if case .assigned = trial.converge(requesting, now: nil).outcome { return true }
       return false
     }
-    controllerDecision = convergence.converge(service)
+    controllerDecision = convergence.converge(service, now: nil)
   }
 
   /// The addresses that MetalLB assigned to the Service, or all of its addresses if the pools cannot be read.
