@@ -12,9 +12,7 @@ package struct Pod: KubernetesResource {
   }
 
   /// Whether the condition `Ready` is `True`.
-  package var isReady: Bool {
-    status?.conditions?.contains { $0.type == "Ready" && $0.status == .true } ?? false
-  }
+  package var isReady: Bool { condition("Ready")?.status == .true }
 
   /// Whether all containers have stopped for good, as after an eviction. The object can remain indefinitely.
   package var hasExited: Bool { status?.phase == .succeeded || status?.phase == .failed }

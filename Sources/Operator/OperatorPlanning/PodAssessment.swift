@@ -23,7 +23,7 @@ struct PodAssessment: Sendable, Hashable {
     let active = unready.filter { !$0.hasExited }
     let overdue = reachable.first { $0.metadata.deletionTimestamp.map { $0 < now } ?? false }
     let suspect = active.first { $0.revision == revision } ?? active.first
-    cause = (suspect ?? overdue ?? unready.first).map(Self.cause)
+    cause = (suspect ?? overdue ?? unready.first)?.notReadyExplanation
     guard workload.key.resource == DaemonSet.resource, !unreadyNodes.isEmpty, !reachable.isEmpty,
       workload.hasAllPods
     else { return }
@@ -39,22 +39,6 @@ struct PodAssessment: Sendable, Hashable {
     // Pod from an earlier generation can have the current hash.
     let generation = workload.metadata.annotations["deprecated.daemonset.template.generation"]
     return pods.first { $0.metadata.labels["pod-template-generation"] == generation }?.revision
-  }
-
-  /// Returns the scheduler's or the kubelet's explanation for a Pod that is not ready.
-  private static func cause(_ pod: Pod) -> String {
-    let (name, status) = (pod.metadata.name, pod.status)
-    if pod.metadata.deletionTimestamp != nil { return "Pod \(name) is still terminating" }
-    if pod.hasExited { return "Pod \(name) has exited" + (status?.message.map { ": \($0)" } ?? "") }
-    let scheduling = status?.conditions?.first { $0.type == "PodScheduled" && $0.status == .false }
-    if let message = scheduling?.message { return "Pod \(name) cannot be scheduled: \(message)" }
-    let containers = (status?.initContainerStatuses ?? []) + (status?.containerStatuses ?? [])
-    let messages = containers.compactMap { $0.state?[path: ["waiting", "message"]]?.stringValue }
-    if let message = messages.first ?? status?.message {
-      return "Pod \(name) cannot start: \(message)"
-    }
-    let readiness = status?.conditions?.first { $0.type == "Ready" }?.message
-    return "Pod \(name) is not ready" + (readiness.map { ": \($0)" } ?? "")
   }
 }
 

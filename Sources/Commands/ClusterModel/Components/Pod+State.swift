@@ -62,30 +62,6 @@ extension ContainerStatus {
 }
 
 extension Pod {
-  /// The reason why a container is not running, such as `CrashLoopBackOff`. Nil during a normal start or exit.
-  var containerError: String? {
-    for status in (status?.initContainerStatuses ?? []) + (status?.containerStatuses ?? [])
-    where !status.ready {
-      for state in ["waiting", "terminated"] {
-        guard let reason = status.state?[state]?["reason"]?.stringValue,
-          !["PodInitializing", "ContainerCreating", "Completed"].contains(reason)
-        else { continue }
-        return reason
-      }
-    }
-    return nil
-  }
-
-  /// The reason the Pod is not ready, taken from a container's state. Falls back to the scheduling condition.
-  package var notReadyReason: String {
-    if let containerError { return containerError }
-    if metadata.deletionTimestamp != nil { return "terminating" }
-    let scheduled = status?.conditions?.first { $0.type == "PodScheduled" && $0.status == .false }
-    if let scheduled { return scheduled.message ?? scheduled.reason ?? "not scheduled" }
-    return status?.phase == .running
-      ? "not ready" : (status?.phase?.rawValue ?? "not started").lowercased()
-  }
-
   /// The text that follows "is not ready" in a message. Empty if the Pod's status gives no reason.
   package var notReadyReasonSuffix: String {
     notReadyReason == "not ready" ? "" : ": \(notReadyReason)"
@@ -107,9 +83,7 @@ extension Pod {
 
 extension Pod {
   /// The time at which the Pod last became ready or unready.
-  package var readinessTransitionTime: Timestamp? {
-    status?.conditions?.first { $0.type == "Ready" }?.lastTransitionTime
-  }
+  package var readinessTransitionTime: Timestamp? { condition("Ready")?.lastTransitionTime }
 
   /// The version of the component's image.
   package var imageVersion: String? { spec?.componentVersion }
@@ -122,8 +96,7 @@ extension Pod {
 
   /// The images that cannot be pulled.
   var unavailableImages: [String] {
-    let containers = (status?.initContainerStatuses ?? []) + (status?.containerStatuses ?? [])
-    return containers.filter {
+    allContainerStatuses.filter {
       ContainerStatus.pullErrorReasons.contains($0.state?["waiting"]?["reason"]?.stringValue ?? "")
     }.map(\.image)
   }
