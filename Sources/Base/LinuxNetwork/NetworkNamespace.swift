@@ -13,11 +13,6 @@ package struct NetworkNamespace: Hashable, Sendable {
     self.path = path
   }
 
-  /// The namespace that `ip netns add NAME` creates.
-  package static func named(_ name: String) -> NetworkNamespace {
-    NetworkNamespace(path: "/run/netns/\(name)")
-  }
-
   /// Moves the calling thread into the namespace permanently.
   func enter() throws(LinuxError) {
     let file = try OwnedDescriptor(cln_open_namespace(path), "open namespace \(path)")

@@ -26,7 +26,7 @@ package struct MACAddress: Sendable, Hashable {
       separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
     let octets = parts.compactMap { parseHexadecimal($0, digits: 2...2) }
     guard parts.count == 6, octets.count == 6 else { return nil }
-    number = UInt64(bigEndianBytes: octets)
+    number = UInt64(bigEndianBytes: octets.map { UInt8($0) })
   }
 
   /// The six octets in transmission order.

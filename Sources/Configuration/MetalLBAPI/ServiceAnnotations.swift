@@ -89,11 +89,6 @@ package struct ServiceAnnotations: Sendable, Hashable {
 }
 
 extension ObjectMeta {
-  /// Removes all annotations except MetalLB's, because annotations can take up to 256 KB.
-  package mutating func removeNonMetalLBAnnotations() {
-    annotations = annotations.filter { ServiceAnnotation.hasMetalLBPrefix($0.key) }
-  }
-
   /// The deprecated annotation keys that the object uses, sorted.
   package var deprecatedAnnotationKeys: [String] {
     annotations.keys.filter { key in

@@ -27,20 +27,11 @@ package struct ClientConfiguration: Sendable {
     /// The CA bundle used to verify the server's certificate, or `nil` to use the system trust store.
     package var certificateAuthority: Source?
     /// Whether to accept any server certificate. Use this only for development.
-    package var insecureSkipVerify: Bool
+    package var insecureSkipVerify = false
     /// The name to use for SNI and certificate verification, if it differs from the server's host.
     package var serverName: String?
     /// The CA files that extend the system trust store. Unusable files are skipped.
     var additionalSystemRoots: [String] = []
-
-    package init(
-      certificateAuthority: Source? = nil, insecureSkipVerify: Bool = false,
-      serverName: String? = nil
-    ) {
-      self.certificateAuthority = certificateAuthority
-      self.insecureSkipVerify = insecureSkipVerify
-      self.serverName = serverName
-    }
   }
 
   /// The source of PEM data: inline bytes, or a file that is reloaded periodically.

@@ -94,9 +94,6 @@ package struct MembershipView: Sendable, Hashable {
     members.filter { nodeHealth[$0.name]?.isPresent ?? $0.state.isPresent }
   }
 
-  /// The names of the members that have missed a probe and have not refuted the suspicion yet.
-  package var suspects: Set<String> { Set(members.filter { $0.state == .suspect }.map(\.name)) }
-
   /// The time when each dead node was last known to be alive, keyed by node name. A node is dead if its kernel does
   /// not respond.
   ///

@@ -70,7 +70,7 @@ struct NetworkThreadTests {
 
   @Test func `A missing namespace is named in the error`() async throws {
     let error = await #expect(throws: LinuxError.self) {
-      try await NetworkThread.run(name: "x", in: .named("mlb-no-such")) {
+      try await NetworkThread.run(name: "x", in: NetworkNamespace(path: "/run/netns/mlb-no-such")) {
       }
     }
     #expect(error?.isNotFound == true)

@@ -444,7 +444,7 @@ struct Layer2DaemonNamespaceTests {
 @Suite struct Layer2DaemonTests {
   @Test func `A namespace that does not exist is an error`() async throws {
     var configuration = Layer2Daemon.Configuration()
-    configuration.namespace = .named("mlb-no-such")
+    configuration.namespace = NetworkNamespace(path: "/run/netns/mlb-no-such")
     let daemon = try Layer2Daemon(
       configuration: configuration, logger: Logger(label: "layer2"), metricsFactory: TestMetrics())
     let error = await #expect(throws: LinuxError.self) { try await daemon.run() }

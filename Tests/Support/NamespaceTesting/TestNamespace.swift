@@ -66,7 +66,7 @@ package struct TestNamespace: Sendable {
     }
   }
 
-  package var networkNamespace: NetworkNamespace { .named(name) }
+  package var networkNamespace: NetworkNamespace { NetworkNamespace(path: "/run/netns/\(name)") }
 
   /// Runs `ip` with the given arguments in this namespace, and returns its output.
   @discardableResult
