@@ -47,7 +47,7 @@ extension RawSpan {
 /// Sequential reads. Each returns nil and removes nothing if too few bytes remain.
 extension ArraySlice<UInt8> {
   /// Removes and returns the first `length` bytes.
-  package mutating func popFirst(_ length: Int) -> Self? {
+  @inlinable package mutating func popFirst(_ length: Int) -> Self? {
     guard count >= length else { return nil }
     defer { self = dropFirst(length) }
     return prefix(length)

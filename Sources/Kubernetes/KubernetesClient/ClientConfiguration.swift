@@ -27,11 +27,20 @@ package struct ClientConfiguration: Sendable {
     /// The CA bundle used to verify the server's certificate, or `nil` to use the system trust store.
     package var certificateAuthority: Source?
     /// Whether to accept any server certificate. Use this only for development.
-    package var insecureSkipVerify = false
+    package var insecureSkipVerify: Bool
     /// The name to use for SNI and certificate verification, if it differs from the server's host.
     package var serverName: String?
     /// The CA files that extend the system trust store. Unusable files are skipped.
     var additionalSystemRoots: [String] = []
+
+    package init(
+      certificateAuthority: Source? = nil, insecureSkipVerify: Bool = false,
+      serverName: String? = nil
+    ) {
+      self.certificateAuthority = certificateAuthority
+      self.insecureSkipVerify = insecureSkipVerify
+      self.serverName = serverName
+    }
   }
 
   /// The source of PEM data: inline bytes, or a file that is reloaded periodically.

@@ -89,7 +89,8 @@ extension Capability {
     switch code {
     case Code.multiprotocol where value.count == 4:
       // The value consists of the AFI, a reserved byte and the SAFI.
-      guard let afi = reader.popInteger(UInt16.self), reader.popFirst() != nil, let safi = reader.popFirst()
+      guard let afi = reader.popInteger(UInt16.self), reader.popFirst() != nil,
+        let safi = reader.popFirst()
       else {
         return nil
       }

@@ -40,7 +40,8 @@ extension OpenMessage {
   init(decoding body: ArraySlice<UInt8>) throws(NotificationMessage) {
     var reader = body
     guard let version = reader.popFirst(), let number = reader.popInteger(UInt16.self),
-      let holdTime = reader.popInteger(UInt16.self), let identifier = reader.popInteger(UInt32.self),
+      let holdTime = reader.popInteger(UInt16.self),
+      let identifier = reader.popInteger(UInt32.self),
       let parameterLength = reader.popFirst()
     else { throw .malformedOpen }
     guard version == Self.version else { throw .unsupportedVersion }
@@ -69,7 +70,9 @@ extension OpenMessage {
       throw .malformedOpen
     }
     while let type = reader.popFirst() {
-      guard let length = isExtended ? reader.popInteger(UInt16.self) : reader.popFirst().map(UInt16.init),
+      guard
+        let length = isExtended
+          ? reader.popInteger(UInt16.self) : reader.popFirst().map(UInt16.init),
         let value = reader.popFirst(Int(length))
       else { throw .malformedOpen }
       guard type == Self.capabilitiesParameterType else { throw .unsupportedOptionalParameter }

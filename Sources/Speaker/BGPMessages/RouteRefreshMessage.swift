@@ -15,7 +15,9 @@ package struct RouteRefreshMessage: Sendable, Hashable {
   init(decoding body: ArraySlice<UInt8>) {
     var reader = body
     // The body length was already validated when the header was parsed.
-    let (afi, subtype, safi) = (reader.popInteger(UInt16.self), reader.popFirst(), reader.popFirst())
+    let (afi, subtype, safi) = (
+      reader.popInteger(UInt16.self), reader.popFirst(), reader.popFirst()
+    )
     self.init(family: RouteFamily(afi: afi ?? 0, safi: safi ?? 0), subtype: subtype ?? 0)
   }
 
