@@ -10,8 +10,6 @@ struct ControlPlane: Sendable {
   let serviceCIDRs: String
   /// The working directory. Its `pki` subdirectory contains the certificates (``ClusterPKI``).
   let directory: String
-  /// The heartbeat timeout before a Node is marked as not ready, or nil for the Kubernetes default.
-  let nodeGracePeriod: Duration?
 
   private var commands: [[String]] {
     let pki = "\(directory)/pki"
@@ -34,12 +32,7 @@ struct ControlPlane: Sendable {
         "--use-service-account-credentials=true",
         "--service-account-private-key-file=\(pki)/accounts.key",
         "--root-ca-file=\(pki)/ca.crt", "--flex-volume-plugin-dir=\(directory)/plugins",
-      ]
-        + (nodeGracePeriod.map {
-          [
-            "--node-monitor-grace-period=\($0.components.seconds)s", "--node-monitor-period=1s",
-          ]
-        } ?? []),
+      ],
       ["kube-scheduler"] + clientFlags(for: "scheduler"),
     ]
   }

@@ -11,9 +11,6 @@ package final class KubernetesCluster: Sendable {
     /// The container images, in addition to the pause image.
     package var images: [ImageArchive]
     package var proxyMode = ProxyMode.nftables
-    /// The heartbeat timeout before a Node is marked as not ready, or nil for the Kubernetes default of 40 to 50
-    /// seconds.
-    package var nodeGracePeriod: Duration?
 
     package init(binaries: KubernetesBinaries, images: [ImageArchive]) {
       self.binaries = binaries
@@ -62,7 +59,7 @@ package final class KubernetesCluster: Sendable {
     controlPlane = ControlPlane(
       binaries: settings.binaries, host: host, address: address,
       serviceCIDRs: topology.serviceCIDRs,
-      directory: directory, nodeGracePeriod: settings.nodeGracePeriod)
+      directory: directory)
 
     let pause = ImageArchive(
       layers: [.init(files: ["/sleep": "/bin/sleep"])],
@@ -80,7 +77,6 @@ package final class KubernetesCluster: Sendable {
       "SERVICES": "\(topology.serviceNetwork.first)", "LAB": directory,
       "PKI": "\(directory)/pki", "BINARIES": settings.binaries.directory, "CGROUP": lab.name,
       "NODES": "\(topology.nodes.count)", "ARCHIVES": archives.joined(separator: " "),
-      "HEARTBEAT": Self.heartbeatConfiguration(gracePeriod: settings.nodeGracePeriod),
     ]) { $1 }
     var nodes: [String: KubernetesNode] = [:]
     for spec in topology.nodes {
@@ -93,13 +89,6 @@ package final class KubernetesCluster: Sendable {
       )
     }
     self.nodes = nodes
-  }
-
-  /// Returns the kubelet settings that make a node send four heartbeats per grace period.
-  static func heartbeatConfiguration(gracePeriod: Duration?) -> String {
-    guard let seconds = gracePeriod?.components.seconds else { return "" }
-    return
-      "nodeLeaseDurationSeconds: \(seconds)\nnodeStatusUpdateFrequency: \(max(1, seconds / 4))s"
   }
 
   /// Runs the control plane and the nodes until the task is canceled.

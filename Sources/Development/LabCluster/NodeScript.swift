@@ -10,7 +10,6 @@
 /// - `CGROUP`: the lab's cgroup.
 /// - `NODES`: the number of nodes.
 /// - `ARCHIVES`: the image archives.
-/// - `HEARTBEAT`: additional lines of kubelet configuration.
 ///
 /// The files `address`, `proxy-mode` and `proxy-settings` (additional lines of configuration) in `STATE` may change
 /// while the node runs. The kubelet and kube-proxy read them at startup.
@@ -148,7 +147,6 @@ enum NodeScript {
     clusterDNS: [${SERVICES%.*}.10] # No server listens here, but each Pod would get a warning without this setting.
     clusterDomain: cluster.local
     volumePluginDir: /var/lib/kubelet/plugins/volume
-    $HEARTBEAT
     END
     run_kubelet() {
       exec kubelet --config "$STATE/kubelet.yaml" --kubeconfig "$PKI/$NODE.conf" --hostname-override "$NODE" \

@@ -24,7 +24,7 @@ extension LabScenario {
         guard next.node != owner else {
           throw ScenarioError.failed("\(address) still resolves to \(owner), which has crashed")
         }
-        // The other nodes keep sending connections to the crashed node's Pod until Kubernetes notices the crash.
+        // Connections can also fail because they are sent to the crashed node's Pod.
         let stable = try await clientHost.fetchUntilStable(address)
         let recovery = stable.since - begin
         let announcement = capture.frames.first {

@@ -27,12 +27,6 @@ struct LabOptions: ParsableArguments {
 
   @Option(
     help: .init(
-      "How long a node can miss heartbeats before it is marked NotReady. Defaults to the Kubernetes default.",
-      valueName: "seconds"))
-  var nodeGracePeriod: Int?
-
-  @Option(
-    help: .init(
       "The file to write the administrator's kubeconfig to. Defaults to a file in the lab's directory.",
       valueName: "file"))
   var kubeconfig: String?
@@ -75,9 +69,6 @@ struct LabOptions: ParsableArguments {
     guard 1...ClusterTopology.maximumNodeCount ~= nodes else {
       throw ValidationError("--nodes must be between 1 and \(ClusterTopology.maximumNodeCount).")
     }
-    guard 4...3600 ~= nodeGracePeriod ?? 4 else {
-      throw ValidationError("--node-grace-period must be between 4 and 3600.")
-    }
   }
 
   private struct MetalLBNotFound: Error, CustomStringConvertible {
@@ -118,7 +109,6 @@ struct LabOptions: ParsableArguments {
     }
     cluster.proxyMode =
       if let proxy { proxy } else { try await cluster.binaries.defaultProxyMode() }
-    cluster.nodeGracePeriod = nodeGracePeriod.map { .seconds($0) }
     var options = LabSession.Options(cluster: cluster)
     options.nodes = nodes
     options.isDualStack = dualStack

@@ -128,6 +128,9 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       ? HandoverReconciler(
         manager: manager, nftables: nftables, gossip: gossip, core: core, metrics: metricsFactory)
       : nil
+    let bypass =
+      options.hasConnectionHandover
+      ? BypassReconciler(manager: manager, nftables: nftables, core: core) : nil
     let returnPaths =
       options.hasReturnPaths
       ? ReturnPathReconciler(manager: manager, options: options, nftables: nftables, core: core)
@@ -164,13 +167,15 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     if usesNftables {
       manager.add(services: [
         NftablesSupport.Cleanup(
-          hostRules: hostRules, handover: handover, returnPaths: returnPaths, core: core,
+          bypass: bypass, hostRules: hostRules, handover: handover, returnPaths: returnPaths,
+          core: core,
           workload: workload)
       ])
     }
     manager.add(dataPlane, name: "dataPlane")
     if let hostRules { manager.add(hostRules, name: "hostRules") }
     if let handover { manager.add(handover, name: "handover") }
+    if let bypass { manager.add(bypass, name: "bypass") }
     if let returnPaths { manager.add(returnPaths, name: "returnPaths") }
     manager.add(nodeState, name: "nodeState")
     manager.add(configuration, name: "configuration")

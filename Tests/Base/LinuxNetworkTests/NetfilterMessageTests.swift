@@ -50,10 +50,11 @@ import Testing
     return writer.bytes
   }
 
-  @Test func `Only entries without a reply or NAT are decoded as unreplied`() throws {
-    func read(_ bytes: [UInt8]) -> UnrepliedConnection? {
+  @Test func `A TCP connection is restartable only until its SYN is answered`() throws {
+    func read(_ bytes: [UInt8]) -> RestartableConnection? {
       guard
-        case .unrepliedConnection(let connection) = NetfilterMessage.decode(bytes.span.bytes).first?
+        case .restartableConnection(let connection) = NetfilterMessage.decode(bytes.span.bytes)
+          .first?
           .body
       else { return nil }
       return connection
@@ -62,7 +63,8 @@ import Testing
     #expect(waiting.destination == [192, 0, 2, 1])
     #expect(waiting.destinationPort == 80)
     #expect(waiting.identifier == [0, 0, 0, 7])
-    #expect(read(conntrackMessage(status: 1 << 5)) == nil, "translated")
+    #expect(read(conntrackMessage(status: 1 << 5)) != nil, "translated")
+    #expect(read(conntrackMessage(status: 1 << 5 | 1 << 1)) == nil, "translated and answered")
     #expect(read(conntrackMessage(status: 1 << 1)) == nil, "answered")
     #expect(read(conntrackMessage(state: 3)) == nil, "open")
   }

@@ -164,10 +164,12 @@ struct NetfilterSocketTests {
       try await client.ip("route", "add", "fd00:2::/64", "via", "fd00:1::1")
       try await client.run("python3", "-c", Self.connectionScript)
 
-      func list() async throws -> [UnrepliedConnection] {
-        try await withSocket(in: node) { try $0.unrepliedConnections { _ in true } }
+      func list() async throws -> [RestartableConnection] {
+        try await withSocket(in: node) {
+          try $0.restartableConnections(isTranslated: false) { _ in true }
+        }
       }
-      func summary(_ connections: [UnrepliedConnection]) -> Set<String> {
+      func summary(_ connections: [RestartableConnection]) -> Set<String> {
         Set(
           connections.map {
             let address = IPAddress(bytes: $0.destination)?.description ?? "?"

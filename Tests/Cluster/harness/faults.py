@@ -12,8 +12,9 @@ from typing import TypeVar
 
 from harness.aliases import StrPath
 from harness.commands import run
-from harness.lab import Lab
-from harness.traffic import repeating
+from harness.lab import ROUTED, Lab
+from harness.traffic import ip_keyword, repeating
+from harness.waiting import wait_until
 
 T = TypeVar("T")
 Fault = contextlib.AbstractContextManager[None]
@@ -89,6 +90,17 @@ def isolated(lab: Lab, node: str) -> FilterFault:
     return dropping(lab, f"iifname {node}", f"oifname {node}")
 
 
+def anti_spoofing(lab: Lab) -> FilterFault:
+    """Lets a node send only from the addresses of itself, its Pods and the pools, like port security with allowed address pairs."""
+    matches = []
+    for node in lab.nodes:
+        own = [lab.host_address(node, 4), lab.host_address(node, 6), *lab.api.get("Node", node)["spec"]["podCIDRs"]]
+        allowed = [*own, *lab.ranges.values(), *ROUTED.values(), "fe80::/10", "::"]
+        for keyword, sources in itertools.groupby(sorted(allowed, key=ip_keyword), ip_keyword):
+            matches.append(f"iifname {node} {keyword} saddr != {{ {', '.join(sources)} }}")
+    return dropping(lab, *matches)
+
+
 def isolate_for(lab: Lab, node: str, seconds: int) -> None:
     """Isolates a node, and returns afterward. The kernel ends the outage, so a busy machine cannot prolong it."""
     rules = f"""table bridge outage {{
@@ -104,6 +116,15 @@ def shut_down(lab: Lab, node: str) -> Iterator[None]:
     with paused(lab.processes(node, "kubelet")):
         send(signal.SIGTERM, lab.processes(node, cgroup="/kubepods"))
         yield
+
+
+@contextlib.contextmanager
+def powered_off(lab: Lab, node: str) -> Iterator[None]:
+    """Shuts a node down in order. Its network stops as soon as the speaker has exited."""
+    with shut_down(lab, node):
+        wait_until(lambda: not lab.processes(node, "speaker"), "the speaker exits")
+        with isolated(lab, node):
+            yield
 
 
 def hidden_from_kubernetes(lab: Lab, node: str) -> Fault:

@@ -138,6 +138,11 @@ class Lab(contextlib.AbstractContextManager):
         number = {"client": 2, "router": 3, "control": 4}.get(host) or 11 + self.nodes.index(host)
         return re.sub(r"\w+$", str(number), self.address(version=version))
 
+    @property
+    def pod_networks(self) -> list[str]:
+        """The IPv4 and the IPv6 range of each node's Pods, in turn."""
+        return [network for node in self.api.list("Node") for network in node["spec"]["podCIDRs"]]
+
     def other_node(self, node: str) -> str:
         return self.nodes[self.nodes.index(node) - 1]
 

@@ -19,7 +19,7 @@ def run_demo(isolation, shared_lab, tmp_path):
 
     def run(*options):
         file = tmp_path / "report.json"
-        command = ["metallb-lab", "demo", "--node-grace-period", "16", *options]
+        command = ["metallb-lab", "demo", *options]
         with Background([*command, "--kubernetes", ROOT / ".build/kubernetes/bin", "--json", file]) as demo:
             try:
                 assert demo.process.wait() == 0
@@ -30,10 +30,9 @@ def run_demo(isolation, shared_lab, tmp_path):
         assert report["ok"] and all(step["ok"] for step in report["steps"])
         summary = report["summary"]
         assert summary["ownerBefore"] and summary["ownerBefore"] != summary["ownerAfter"]
-        # Kubernetes would notice the crash only at the end of the node's grace period.
+        # Kubernetes would notice the crash only after 40 s.
         assert summary["failoverSeconds"] < 10
-        # Until then, the node's Pod keeps getting connections.
-        assert summary["lastFailureSeconds"] > summary["failoverSeconds"] + 2
+        assert summary["lastFailureSeconds"] < 10
         assert summary["objectsLeft"] == 0
         return report, demo.output
 

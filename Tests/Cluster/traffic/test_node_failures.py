@@ -8,7 +8,7 @@ import time
 import pytest
 
 from harness import NAMESPACE, faults
-from harness.api import condition, metallb_object
+from harness.api import condition
 from harness.commands import Background, run
 from harness.traffic import Requests, Streams, wait_until_serving
 from harness.waiting import seconds_until, wait_until
@@ -106,44 +106,34 @@ def is_pod_ready(lab, node):
 
 @pytest.mark.ci
 @pytest.mark.extensions(failover={"detection": "Fast", "failedNodePods": "MarkNotReady"})
-def test_new_connections_avoid_the_pods_of_a_dead_node(lab, installation):
+def test_the_pods_of_a_dead_node_are_marked_as_not_ready(lab, installation):
     services = installation.serve()
     node = services.owner
     assert len({pod["spec"]["nodeName"] for pod in lab.api.list("Pod", NAMESPACE, "component=controller")}) == 2
 
     # Only MetalLB can take the Pod out of the Service.
-    with faults.hidden_from_kubernetes(lab, node), faults.link_down(lab, node), Requests([services.address]) as requests:
-        wait_until(lambda: not is_pod_ready(lab, node), "the Pod is not ready")
-        requests.wait_for_recovery()
-        # By default, Kubernetes takes 40 to 50 s.
-        assert requests.outage() < 25
+    with faults.hidden_from_kubernetes(lab, node), faults.link_down(lab, node):
+        # Without the setting, Kubernetes takes 40 to 50 s.
+        assert seconds_until(lambda: not is_pod_ready(lab, node), "the Pod is not ready") < 25
         assert condition(lab.api.get("Node", node), "Ready")["status"] == "True"
-        assert f"{node} has failed: new connections are no longer sent to web-" in run("metallb explain web --history")
+        message = f"{node} has failed: new connections are no longer sent to web-"
+        wait_until(lambda: message in run("metallb explain web --history"), "the history shows the failure")
     wait_until(lambda: is_pod_ready(lab, node), "the Pod is ready again", 60)
 
 
 @pytest.mark.timeout(900)
 @pytest.mark.extensions(failover={"failedNodePods": "MarkNotReady"})
-def test_the_last_connection_fails_soon_after_any_node_crashes(lab, installation, record_property):
+def test_the_pods_are_marked_soon_after_any_node_crashes(lab, installation):
     """Two of the three nodes run a controller, so one crash hits the leader."""
-    lab.api.apply(metallb_object("BFDProfile", "router"))
-    services = installation.serve(bgp_policy="Cluster", bfdProfile="router")
-    outages = {}
+    services = installation.serve()
     for node in lab.nodes:
-        wait_until(lambda: lab.birdc("show bfd sessions").count(" Up ") == len(lab.nodes), "BFD is up")
-        with Requests(services.layer2[:1]) as layer2, Requests(services.routed[:1]) as routed:
-            with faults.hidden_from_kubernetes(lab, node), faults.isolated(lab, node):
-                wait_until(lambda: not is_pod_ready(lab, node), "the Pod is not ready")
-                for protocol, requests in ("layer 2", layer2), ("BGP", routed):
-                    requests.wait_for_recovery()
-                    outages[node, protocol] = round(requests.outage(), 1)
+        with faults.hidden_from_kubernetes(lab, node), faults.isolated(lab, node):
+            # Other labs on the machine can add a second or two to the usual 5 s.
+            assert seconds_until(lambda: not is_pod_ready(lab, node), "the Pod is not ready") < 10
         wait_until(lambda: is_pod_ready(lab, node), "the Pod is ready again", 60)
         lab.wait_for_routes(services.routed)
         lab.wait_for_default_owner(services.address)
         installation.wait_until_available()
-    record_property("note", f"seconds until the last failed connection: {outages}")
-    # Kubernetes never removes the Pod here. Other labs on the machine can add a second or two to the usual 5 s.
-    assert max(outages.values()) < 10
 
 
 @pytest.mark.upstream

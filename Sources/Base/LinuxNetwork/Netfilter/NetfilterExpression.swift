@@ -29,6 +29,9 @@ package enum NetfilterExpression: Hashable, Sendable {
   /// Sends an untracked copy of the packet to a neighbor (`dup`). In prerouting, this decrements the copy's TTL. Valid
   /// only in `ip` and `ip6` tables.
   case duplicate(to: IPAddress)
+  /// Looks up the key at the start of the registers in a map, and rewrites the destination to the address and port that
+  /// it finds (`dnat`). Does not match if the key is missing. Valid only in `nat` chains.
+  case translateDestination(map: String, AddressFamily)
   /// Rewrites the destination to this host. Valid only in `nat` chains.
   case redirect
   /// Drops the packet and notifies the sender.
@@ -57,6 +60,8 @@ package enum NetfilterExpression: Hashable, Sendable {
     case mark(Mark)
     /// The route type of the destination address, such as RTN_LOCAL: 4 bytes in host order.
     case destinationAddressType
+    /// A random number below the limit: 4 bytes in host order.
+    case random(below: UInt32)
   }
 
   package enum Mark: Hashable, Sendable {
@@ -86,7 +91,16 @@ package enum NetfilterExpression: Hashable, Sendable {
 extension NetfilterExpression {
   /// Returns expressions that match packets of the given IP family.
   package static func matchFamily(_ family: AddressFamily) -> [NetfilterExpression] {
-    [.load(.networkProtocol), .compare([family == .ipv4 ? 2 : 10])]
+    [.load(.networkProtocol), .compare([NetfilterFamily(family).rawValue])]
+  }
+
+  /// Returns expressions that load the destination address, the transport protocol and the destination port as one key.
+  package static func loadDestinationAndPort(_ family: AddressFamily) -> [NetfilterExpression] {
+    let width = family.bitWidth / 8
+    return [
+      .load(.destination(family)), .load(.transportProtocol, at: width),
+      .load(.transportHeader(offset: 2, length: 2), at: width + 4),
+    ]
   }
 
   /// Returns expressions that match packets that arrived on an interface.
@@ -127,12 +141,7 @@ extension NetfilterWriter {
     case .addressRange(let range):
       writeRange(range.first.bytes, range.last.bytes, isContained: true)
     case .setMark(let mark, let value, let mask): writeMarkUpdate(mark, value, mask: mask)
-    case .dispatch(let map):
-      writeNamedExpression("lookup") {
-        $0.writeString(NFTA_LOOKUP_SET, map)
-        $0.writeInteger(NFTA_LOOKUP_SREG, Self.register(at: 0))
-        $0.writeInteger(NFTA_LOOKUP_DREG, NFT_REG_VERDICT.rawValue)
-      }
+    case .dispatch(let map): writeLookup(inMap: map, into: NFT_REG_VERDICT.rawValue)
     case .setHopLimit(let value, let family): writeHopLimitUpdate(value, family: family)
     case .incrementCounter(let counter):
       writeNamedExpression("objref") {
@@ -156,6 +165,7 @@ extension NetfilterWriter {
           $0.writeNested(NFTA_DATA_VERDICT) { $0.writeVerdict(verdict) }
         }
       }
+    case .translateDestination(let map, let family): writeTranslation(map: map, family: family)
     case .redirect: writeNamedExpression("redir") { _ in }
     case .reject(.tcpReset): writeReject(NFT_REJECT_TCP_RST, code: 0)
     case .reject(.portUnreachable):
@@ -201,12 +211,36 @@ extension NetfilterWriter {
     case .connectionDirection: connection(NFT_CT_DIRECTION)
     case .mark(.connection): connection(NFT_CT_MARK)
     case .mark(.packet): meta(NFT_META_MARK)
+    case .random(let limit):
+      writeNamedExpression("numgen") {
+        $0.writeInteger(NFTA_NG_DREG, register)
+        $0.writeInteger(NFTA_NG_MODULUS, limit)
+        $0.writeInteger(NFTA_NG_TYPE, NFT_NG_RANDOM.rawValue)
+      }
     case .destinationAddressType:
       writeNamedExpression("fib") {
         $0.writeInteger(NFTA_FIB_DREG, register)
         $0.writeInteger(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE.rawValue)
         $0.writeInteger(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR.rawValue)
       }
+    }
+  }
+
+  private mutating func writeLookup(inMap map: String, into register: UInt32) {
+    writeNamedExpression("lookup") {
+      $0.writeString(NFTA_LOOKUP_SET, map)
+      $0.writeInteger(NFTA_LOOKUP_SREG, Self.register(at: 0))
+      $0.writeInteger(NFTA_LOOKUP_DREG, register)
+    }
+  }
+
+  private mutating func writeTranslation(map: String, family: AddressFamily) {
+    writeLookup(inMap: map, into: Self.register(at: 0))
+    writeNamedExpression("nat") {
+      $0.writeInteger(NFTA_NAT_TYPE, NFT_NAT_DNAT.rawValue)
+      $0.writeInteger(NFTA_NAT_FAMILY, UInt32(NetfilterFamily(family).rawValue))
+      $0.writeInteger(NFTA_NAT_REG_ADDR_MIN, Self.register(at: 0))
+      $0.writeInteger(NFTA_NAT_REG_PROTO_MIN, Self.register(at: family.bitWidth / 8))
     }
   }
 

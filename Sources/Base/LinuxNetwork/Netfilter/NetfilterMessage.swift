@@ -19,7 +19,7 @@ struct NetfilterMessage: Hashable, Sendable {
     case chain(DroppingChain?)
     /// The keys of a set's elements.
     case elements([[UInt8]])
-    case unrepliedConnection(UnrepliedConnection)
+    case restartableConnection(RestartableConnection)
     case translatedConnection(TranslatedConnection)
     /// The packet count of a named counter.
     case counter(packets: UInt64)
@@ -62,8 +62,8 @@ extension NetfilterMessage.Body {
       self = packets.map { .counter(packets: $0) } ?? .other(type: type)
     case Int(NFNL_SUBSYS_CTNETLINK) << 8 | Int(IPCTNL_MSG_CT_NEW.rawValue):
       self =
-        UnrepliedConnection(payload).map(Self.unrepliedConnection)
-        ?? TranslatedConnection(payload).map(Self.translatedConnection) ?? .other(type: type)
+        TranslatedConnection(payload).map(Self.translatedConnection)
+        ?? RestartableConnection(payload).map(Self.restartableConnection) ?? .other(type: type)
     default: self = .other(type: type)
     }
   }

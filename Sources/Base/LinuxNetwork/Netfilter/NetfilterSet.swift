@@ -1,3 +1,5 @@
+package import NetworkAddresses
+
 /// A named nftables set. Its elements expire automatically.
 package struct NetfilterSet: Hashable, Sendable {
   /// A field of a key. In a concatenated key, each field is padded to a multiple of 4 bytes.
@@ -5,6 +7,10 @@ package struct NetfilterSet: Hashable, Sendable {
     case ipv4Address, ipv6Address
     case transportProtocol
     case port
+
+    package static func address(_ family: AddressFamily) -> Self {
+      family == .ipv4 ? .ipv4Address : .ipv6Address
+    }
 
     /// The field's length in bytes, without padding.
     var length: UInt32 {
@@ -37,17 +43,25 @@ package struct NetfilterSet: Hashable, Sendable {
   package var hasIntervals: Bool
   /// Whether each element has a verdict, for ``NetfilterExpression/dispatch(map:)``.
   package var isVerdictMap: Bool
+  /// The fields of each element's value, if the set is a map with concatenated values.
+  package var valueFields: [KeyField]
 
   package init(
     name: String, keyFields: [KeyField], timeout: Duration, hasIntervals: Bool = false,
-    isVerdictMap: Bool = false
+    isVerdictMap: Bool = false, valueFields: [KeyField] = []
   ) {
+    self.valueFields = valueFields
     self.isVerdictMap = isVerdictMap
     self.name = name
     self.keyFields = keyFields
     self.timeout = timeout
     self.hasIntervals = hasIntervals
   }
+}
+
+extension [NetfilterSet.KeyField] {
+  var dataType: UInt32 { reduce(0) { $0 << 6 | $1.dataType } }
+  var length: UInt32 { count == 1 ? self[0].length : reduce(0) { $0 + $1.paddedLength } }
 }
 
 /// An element of an nftables set. Its key is in network byte order, with each field padded to a multiple of 4 bytes.
@@ -57,10 +71,14 @@ package struct NetfilterElement: Hashable, Sendable {
   package var keyEnd: [UInt8]?
   /// The element's verdict if the set is a verdict map.
   package var verdict: NetfilterExpression.Verdict?
+  /// The element's value if the set has ``NetfilterSet/valueFields``. It is encoded like a key.
+  package var value: [UInt8]?
 
   package init(
-    _ key: [UInt8], through keyEnd: [UInt8]? = nil, verdict: NetfilterExpression.Verdict? = nil
+    _ key: [UInt8], through keyEnd: [UInt8]? = nil, verdict: NetfilterExpression.Verdict? = nil,
+    value: [UInt8]? = nil
   ) {
+    self.value = value
     self.verdict = verdict
     self.key = key
     self.keyEnd = keyEnd
@@ -113,4 +131,6 @@ package enum NetfilterFamily: UInt8, Hashable, Sendable {
   case inet = 1
   case ip = 2
   case ip6 = 10
+
+  package init(_ family: AddressFamily) { self = family == .ipv4 ? .ip : .ip6 }
 }

@@ -124,21 +124,26 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     }
   }
 
-  /// Returns the conntrack entries that have seen no reply and have no destination NAT.
+  /// Returns the restartable conntrack entries that have destination NAT, or those that have none.
   ///
   /// - Parameter isIncluded: Selects the entries to return. During a port scan, there are too many to keep in memory.
-  package func unrepliedConnections(where isIncluded: (UnrepliedConnection) -> Bool)
-    throws(LinuxError) -> [UnrepliedConnection]
-  {
+  package func restartableConnections(
+    isTranslated: Bool, where isIncluded: (RestartableConnection) -> Bool
+  ) throws(LinuxError) -> [RestartableConnection] {
+    let translated = RestartableConnection.translatedStatus
     var writer = NetfilterWriter()
     writer.writeMessage(IPCTNL_MSG_CT_GET, flags: NLM_F_DUMP, sequence: 1, family: 0) {
       // Kernels before 5.18 ignore this filter and list all connections.
-      $0.writeInteger(CTA_STATUS, UInt32(0))
-      $0.writeInteger(CTA_STATUS_MASK, UnrepliedConnection.excludedStatus)
+      $0.writeInteger(CTA_STATUS, isTranslated ? translated : 0)
+      $0.writeInteger(
+        CTA_STATUS_MASK,
+        isTranslated ? translated : translated | RestartableConnection.repliedStatus)
     }
-    var found: [UnrepliedConnection] = []
+    var found: [RestartableConnection] = []
     try exchange(writer.bytes, operation: "list connections", isDump: true) {
-      if case .unrepliedConnection(let connection) = $0.body, isIncluded(connection) {
+      if case .restartableConnection(let connection) = $0.body,
+        isTranslated == (connection.translatedDestination != nil), isIncluded(connection)
+      {
         found.append(connection)
       }
     }
@@ -161,7 +166,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   }
 
   /// Deletes conntrack entries, so that the next packet of each connection traverses the rules as a new connection.
-  package func deleteConnections(_ connections: [UnrepliedConnection]) throws(LinuxError) {
+  package func deleteConnections(_ connections: [RestartableConnection]) throws(LinuxError) {
     for connection in connections {
       var writer = NetfilterWriter()
       writer.writeMessage(

@@ -20,6 +20,14 @@ package struct NetfilterTransaction: Sendable {
       resource: UInt16(NFNL_SUBSYS_NFTABLES))
   }
 
+  /// Returns a transaction that starts by removing a table, whether or not it exists.
+  package static func removing(table: String, family: NetfilterFamily = .inet) -> Self {
+    var transaction = Self(table: table, family: family)
+    transaction.addTable()
+    transaction.deleteTable()
+    return transaction
+  }
+
   package var isEmpty: Bool { operations.count == 1 }
 
   /// Creates the table if it does not already exist.
@@ -49,14 +57,14 @@ package struct NetfilterTransaction: Sendable {
       if set.isVerdictMap {
         flags |= NFT_SET_MAP.rawValue
         writer.writeInteger(NFTA_SET_DATA_TYPE, NFT_DATA_VERDICT.rawValue)
+      } else if !set.valueFields.isEmpty {
+        flags |= NFT_SET_MAP.rawValue
+        writer.writeInteger(NFTA_SET_DATA_TYPE, set.valueFields.dataType)
+        writer.writeInteger(NFTA_SET_DATA_LEN, set.valueFields.length)
       }
       writer.writeInteger(NFTA_SET_FLAGS, flags)
-      writer.writeInteger(NFTA_SET_KEY_TYPE, set.keyFields.reduce(0) { $0 << 6 | $1.dataType })
-      writer.writeInteger(
-        NFTA_SET_KEY_LEN,
-        set.keyFields.count == 1
-          ? set.keyFields[0].length : set.keyFields.reduce(0) { $0 + $1.paddedLength }
-      )
+      writer.writeInteger(NFTA_SET_KEY_TYPE, set.keyFields.dataType)
+      writer.writeInteger(NFTA_SET_KEY_LEN, set.keyFields.length)
       let milliseconds = set.timeout / .milliseconds(1)
       writer.writeInteger(NFTA_SET_TIMEOUT, UInt64(max(1, milliseconds)))
       guard set.hasIntervals else { return }
@@ -157,6 +165,7 @@ package struct NetfilterTransaction: Sendable {
             $0.writeNested(NFTA_LIST_ELEM) {
               $0.writeData(NFTA_SET_ELEM_KEY, element.key)
               if let last = element.keyEnd { $0.writeData(NFTA_SET_ELEM_KEY_END, last) }
+              if let value = element.value { $0.writeData(NFTA_SET_ELEM_DATA, value) }
               guard let verdict = element.verdict else { return }
               $0.writeNested(NFTA_SET_ELEM_DATA) {
                 $0.writeNested(NFTA_DATA_VERDICT) { $0.writeVerdict(verdict) }

@@ -31,17 +31,15 @@ struct CachedService: CachedObject {
   private(set) var info: ServiceInfo
   private(set) var hostPorts: [HostPort]
   private(set) var externalIPs: [String]
+  let bypassablePorts: [NamedPort]
   private var uid: String?
   private var resourceVersion: String?
 
   init(_ service: Service) {
     info = ServiceInfo(service)
     info.labels = info.labels.withSharedKeys
-    hostPorts = (service.spec?.ports ?? []).compactMap { port in
-      HostPort.Transport(port.effectiveProtocol).flatMap { transport in
-        UInt16(exactly: port.port).map { HostPort(transport, $0) }
-      }
-    }
+    hostPorts = service.namedPorts.map(\.port)
+    bypassablePorts = portLists.intern(service.bypassablePorts)
     externalIPs = service.spec?.externalIPs ?? []
     metadata = service.metadata
   }
@@ -68,12 +66,14 @@ struct CachedService: CachedObject {
 
 struct CachedEndpointSlice: CachedObject {
   let endpoints: UsableEndpoints.Slice
+  let backends: BackendSlice
   private let serviceName: String?
   private var key: NamespacedName
   private var resourceVersion: String?
 
   init(_ slice: EndpointSlice) {
     endpoints = UsableEndpoints.Slice(slice)
+    backends = BackendSlice(slice, ports: portLists.intern(slice.namedPorts))
     serviceName = slice.metadata.labels[EndpointSlice.serviceNameLabel]
     key = slice.namespacedName
     resourceVersion = slice.metadata.resourceVersion
@@ -93,6 +93,7 @@ struct CachedEndpointSlice: CachedObject {
   }
 }
 
+private let portLists = Interner<[NamedPort]>(capacity: 256)
 private let labelKeys = Interner<String>(capacity: 256)
 
 extension [String: String] {

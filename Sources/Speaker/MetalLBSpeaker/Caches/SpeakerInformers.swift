@@ -152,11 +152,15 @@ extension SpeakerInformers {
       })
   }
 
+  /// Returns the EndpointSlices of a Service that have been decodable.
+  func slices(of key: NamespacedName) -> [CachedEndpointSlice] {
+    endpointSlices.store.list(index: Self.serviceIndex, key: "\(key)").partial
+  }
+
   /// Returns the endpoints of a Service. If only an undecodable EndpointSlice can have any, the Service keeps the
   /// `previous` ones, so that it is not withdrawn.
   func endpoints(of key: NamespacedName, previous: () -> UsableEndpoints) -> UsableEndpoints {
-    let slices = endpointSlices.store.list(index: Self.serviceIndex, key: "\(key)").partial
-    let readable = UsableEndpoints(merging: slices.map(\.endpoints))
+    let readable = UsableEndpoints(merging: slices(of: key).map(\.endpoints))
     guard !readable.hasAny, servicesWithUnknownEndpoints.contains(key) else { return readable }
     var assumed = previous()
     assumed.hasAny = true

@@ -66,6 +66,11 @@ struct KubeProxyClient: Sendable {
     await fetch("/proxyMode", timeout: timeout)?.body
   }
 
+  /// Returns the `/configz` page, or nil if no kube-proxy responds.
+  func configuration() async -> String? {
+    await fetch("/configz", timeout: Self.metricsTimeout)?.body
+  }
+
   static func get(_ url: String, timeout: TimeAmount = timeout) async -> [UInt8]? {
     guard let request = try? HTTPClient.Request(url: url) else { return nil }
     // Collecting the body on the event loop wakes this task only once.

@@ -7,8 +7,7 @@ import Logging
 import MetalLBAPI
 import ServiceLifecycle
 
-/// The parts that ``HostRulesReconciler``, ``HandoverReconciler`` and ``ReturnPathReconciler`` share: the data plane,
-/// reporting, and the cleanup.
+/// The parts that the reconcilers of nftables tables share: the data plane, reporting, and the cleanup.
 ///
 /// The reconcilers check their tables at least once a second. They do not use the kernel's change notifications, because
 /// those would include everything that kube-proxy writes.
@@ -27,6 +26,11 @@ struct NftablesSupport: Sendable {
     _ body: @escaping @Sendable () throws -> Value
   ) async throws -> Value {
     try await NetworkThread.run(name: "nftables", body)
+  }
+
+  /// Removes a table, whether or not it exists. If that fails, the table's elements expire.
+  func removeTable(_ name: String, family: NetfilterFamily = .inet) async {
+    try? await run { try NetfilterSocket().commit(.removing(table: name, family: family)) }
   }
 
   /// Returns the warning that a feature in `spec.extensions` is unavailable on this node.
@@ -54,6 +58,7 @@ struct NftablesSupport: Sendable {
   /// A table stays in place for the next speaker, unless this speaker is shutting down permanently or its successor
   /// has the feature disabled. Add this service to the manager before the reconcilers, so that they stop first.
   struct Cleanup: ServiceLifecycle.Service {
+    let bypass: BypassReconciler?
     let hostRules: HostRulesReconciler?
     let handover: HandoverReconciler?
     let returnPaths: ReturnPathReconciler?
@@ -62,6 +67,7 @@ struct NftablesSupport: Sendable {
 
     func run() async throws {
       try await gracefulShutdown()
+      await bypass?.deactivate()
       let leftovers = [
         hostRules?.tableMayExist, handover?.tablesMayExist, returnPaths?.pathsMayExist,
       ]

@@ -99,7 +99,7 @@ final class HostRulesReconciler: Reconciler {
       return state.tableMayExist
     }
     guard mayExist else { return }
-    try? await nftables.run { try NetfilterSocket().commit(HostTable.removalTransaction) }
+    await nftables.removeTable(HostTable.name)
   }
 
   private func writeTable() throws(LinuxError) {
@@ -131,7 +131,7 @@ final class HostRulesReconciler: Reconciler {
     guard state.withLock({ $0.rules.takeDueConntrackScan(now: time.now) }) else { return }
     do {
       let rules = state.withLock(\.rules)
-      let stale = try socket.unrepliedConnections {
+      let stale = try socket.restartableConnections(isTranslated: false) {
         HostRuleElement($0).map(rules.contains) ?? false
       }
       try socket.deleteConnections(stale)
@@ -176,7 +176,7 @@ final class HostRulesReconciler: Reconciler {
 
 extension HostRuleElement {
   /// Creates the set element that matches a connection's destination. Returns nil if no element can match it.
-  init?(_ connection: UnrepliedConnection) {
+  init?(_ connection: RestartableConnection) {
     guard let address = IPAddress(bytes: connection.destination) else { return nil }
     if connection.isEchoRequest {
       self = .echo(address)

@@ -32,7 +32,7 @@ package struct HostTable: Sendable {
   package func transaction(_ change: HostRuleChange) -> NetfilterTransaction {
     var transaction = NetfilterTransaction(table: Self.name)
     if change.replacesTable {
-      transaction = Self.removalTransaction
+      transaction = .removing(table: Self.name)
       transaction.addTable()
       for set in sets { transaction.add(set) }
       for chain in chains { transaction.add(chain) }
@@ -40,14 +40,6 @@ package struct HostTable: Sendable {
     }
     for (set, elements) in groupedBySet(change.removed) { transaction.remove(elements, from: set) }
     for (set, elements) in groupedBySet(change.added) { transaction.add(elements, to: set) }
-    return transaction
-  }
-
-  /// The transaction that removes the table, whether or not it exists.
-  package static var removalTransaction: NetfilterTransaction {
-    var transaction = NetfilterTransaction(table: name)
-    transaction.addTable()
-    transaction.deleteTable()
     return transaction
   }
 
@@ -106,7 +98,7 @@ package struct HostTable: Sendable {
   private var sets: [NetfilterSet] {
     setKinds.flatMap { kind in
       AddressFamily.allCases.map { family in
-        let address: NetfilterSet.KeyField = family == .ipv4 ? .ipv4Address : .ipv6Address
+        let address = NetfilterSet.KeyField.address(family)
         let key: [NetfilterSet.KeyField] =
           switch kind {
           case .ports: [address, .transportProtocol, .port]
@@ -141,9 +133,7 @@ package struct HostTable: Sendable {
     case .address: return (.addresses, NetfilterElement(key))
     case .echo: return (.echo, NetfilterElement(key))
     case .restricted: return (.restricted, NetfilterElement(key))
-    case .port(_, let port):
-      let number = [UInt8(port.number >> 8), UInt8(truncatingIfNeeded: port.number), 0, 0]
-      return (.ports, NetfilterElement(key + [port.transport.rawValue, 0, 0, 0] + number))
+    case .port(_, let port): return (.ports, NetfilterElement(key + port.keyFields))
     case .source(_, let block):
       return (.sources, NetfilterElement(key + block.first.bytes, through: key + block.last.bytes))
     }
@@ -201,13 +191,11 @@ package struct HostTable: Sendable {
         add(echo + matchDestination(in: .echo, family) + [.redirect], to: .redirectEcho)
         guard rejectsClosedPorts else { continue }
         let isNew = NetfilterExpression.isNewConnection + NetfilterExpression.matchFamily(family)
-        let rejectClosedPort: [NetfilterExpression] = [
-          .load(.destination(family)),
-          .load(.transportProtocol, at: family.byteWidth),
-          .load(.transportHeader(offset: 2, length: 2), at: family.byteWidth + 4),
-          .lookup(set: SetKind.ports.name(family), isContained: false),
-          .verdict(.goto(chain: Chain.reject.rawValue)),
-        ]
+        let rejectClosedPort =
+          NetfilterExpression.loadDestinationAndPort(family) + [
+            .lookup(set: SetKind.ports.name(family), isContained: false),
+            .verdict(.goto(chain: Chain.reject.rawValue)),
+          ]
         add(isNew + isAnnounced + rejectClosedPort, to: .filterPorts)
       }
     }
@@ -255,6 +243,16 @@ package struct HostTable: Sendable {
           .lookup(set: SetKind.sources.name(family), isContained: false),
         ] : [])
   }
+}
+
+extension HostPort {
+  /// The protocol and the port, as the fields of a concatenated key.
+  var keyFields: [UInt8] { [transport.rawValue, 0, 0, 0] + number.keyField }
+}
+
+extension UInt16 {
+  /// The number as a field of a concatenated key.
+  var keyField: [UInt8] { [UInt8(self >> 8), UInt8(truncatingIfNeeded: self), 0, 0] }
 }
 
 extension AddressFamily {

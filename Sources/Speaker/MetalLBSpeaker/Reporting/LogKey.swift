@@ -10,6 +10,7 @@ enum LogKey {
   static let left = "left"
   static let mac = "mac"
   static let node = "node"
+  static let nodes = "nodes"
   static let operation = "op"
   static let path = "path"
   static let peers = "peers"

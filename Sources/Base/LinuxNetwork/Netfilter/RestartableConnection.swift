@@ -1,13 +1,14 @@
 import CLinuxNetwork
 import NetworkAddresses
 
-/// A conntrack entry that has seen packets only from the client and has no destination NAT.
+/// A conntrack entry that can be deleted without resetting a connection: it has seen no reply, or it is a UDP flow with
+/// destination NAT.
 ///
-/// The kernel makes the NAT decision on the first packet. If a client started sending before the NAT rule existed and
-/// keeps using the same port, its packets are not translated until it pauses for at least 30 s.
-package struct UnrepliedConnection: Hashable, Sendable {
-  /// The status bits that an entry must not have: destination NAT (IPS_DST_NAT) and a reply (IPS_SEEN_REPLY).
-  static let excludedStatus: UInt32 = 1 << 5 | 1 << 1
+/// The kernel makes the NAT decision on the first packet. A client that keeps using the same port is bound to that
+/// decision until it pauses for at least 30 s, or until the entry is deleted.
+package struct RestartableConnection: Hashable, Sendable {
+  /// The status bits IPS_DST_NAT and IPS_SEEN_REPLY.
+  static let (translatedStatus, repliedStatus): (UInt32, UInt32) = (1 << 5, 1 << 1)
   /// TCP_CONNTRACK_SYN_SENT
   private static let synSentState: UInt8 = 1
 
@@ -21,6 +22,8 @@ package struct UnrepliedConnection: Hashable, Sendable {
 
   /// The destination address in network byte order.
   package let destination: [UInt8]
+  /// The destination address after NAT, or nil if the entry has no destination NAT.
+  package let translatedDestination: [UInt8]?
   /// The IP protocol number.
   package let transportProtocol: UInt8
   /// The destination port, or nil if the protocol has no ports.
@@ -28,10 +31,10 @@ package struct UnrepliedConnection: Hashable, Sendable {
   /// Whether this is an ICMP echo request (RFC 792, RFC 4443).
   package let isEchoRequest: Bool
 
-  /// Decodes a conntrack entry. Returns nil unless it is unreplied and has no destination NAT. Also returns nil for
-  /// a TCP connection that conntrack picked up midstream.
+  /// Decodes a conntrack entry. Returns nil if it is not restartable, which includes a TCP connection that conntrack
+  /// picked up midstream.
   init?(_ payload: RawSpan) {
-    guard let status = payload.uint32(CTA_STATUS, from: 4), status & Self.excludedStatus == 0,
+    guard let status = payload.uint32(CTA_STATUS, from: 4),
       let family = payload.byte(at: 0),
       let tuple = payload.value(CTA_TUPLE_ORIG, from: 4),
       let identifier = payload.value(CTA_ID, from: 4),
@@ -40,7 +43,10 @@ package struct UnrepliedConnection: Hashable, Sendable {
       let transport = payload.attribute(CTA_TUPLE_ORIG, CTA_TUPLE_PROTO, from: 4)
     else { return nil }
     let details = payload.extracting(transport)
-    guard let number = details.uint8(CTA_PROTO_NUM) else { return nil }
+    let isTranslated = status & Self.translatedStatus != 0
+    guard let number = details.uint8(CTA_PROTO_NUM),
+      status & Self.repliedStatus == 0 || isTranslated && number == 17
+    else { return nil }
     if number == 6 {
       let state = payload.uint8(CTA_PROTOINFO, CTA_PROTOINFO_TCP, CTA_PROTOINFO_TCP_STATE, from: 4)
       guard state == Self.synSentState else { return nil }
@@ -50,6 +56,10 @@ package struct UnrepliedConnection: Hashable, Sendable {
     self.identifier = identifier
     zone = payload.value(CTA_ZONE, from: 4)
     self.destination = destination
+    translatedDestination =
+      isTranslated
+      ? payload.value(CTA_TUPLE_REPLY, CTA_TUPLE_IP, CTA_IP_V4_SRC, from: 4)
+        ?? payload.value(CTA_TUPLE_REPLY, CTA_TUPLE_IP, CTA_IP_V6_SRC, from: 4) : nil
     transportProtocol = number
     destinationPort = details.attribute(CTA_PROTO_DST_PORT)
       .flatMap { details.extracting($0).hostUInt16(at: 0) }

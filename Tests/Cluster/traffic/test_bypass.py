@@ -1,0 +1,152 @@
+"""With the default settings, new connections avoid the Pods of a failed node long before Kubernetes notices the failure."""
+
+import contextlib
+import re
+import signal
+import socket
+import time
+
+import pytest
+
+from harness import NAMESPACE, faults
+from harness.api import metallb_object
+from harness.commands import run
+from harness.traffic import Requests, connects, repeating, wait_until_serving
+from harness.waiting import wait_until
+
+pytestmark = pytest.mark.release
+# The usual outage is 4 s, and other labs on the machine can add to it. Kubernetes needs at least 40 s.
+OUTAGE_SECONDS = 10
+
+
+def bypassing_nodes(lab):
+    return {node for node in lab.nodes if "metallb-bypass" in lab.on(node, "nft list tables")}
+
+
+def serve_with_bfd(lab, installation):
+    """Returns Services with the policy Cluster. The router notices a crash through BFD."""
+    lab.api.apply(metallb_object("BFDProfile", "router"))
+    services = installation.serve(bgp_policy="Cluster", bfdProfile="router")
+    wait_until(lambda: lab.birdc("show bfd sessions").count(" Up ") == len(lab.nodes), "BFD is up")
+    return services
+
+
+def assert_quick_recovery(lab, addresses, node, record_property):
+    assert bypassing_nodes(lab) == set()
+    with contextlib.ExitStack() as stack:
+        clients = {address: stack.enter_context(Requests([address], 10, connects)) for address in addresses}
+        with faults.isolated(lab, node):
+            wait_until(lambda: set(lab.nodes) - {node} <= bypassing_nodes(lab), "the other nodes bypass the Pod", 30)
+            for requests in clients.values():
+                requests.wait_for_recovery(30)
+            outages = {address: round(requests.outage(), 1) for address, requests in clients.items()}
+    record_property("note", f"seconds until the last failed connection: {outages}")
+    assert 0 < max(outages.values()) < OUTAGE_SECONDS
+    wait_until(lambda: not bypassing_nodes(lab), "the rules are gone", 30)
+
+
+@pytest.mark.parametrize("nodes", [3, pytest.param(2, marks=[pytest.mark.ci, pytest.mark.lab(nodes=2)])])
+def test_both_modes_and_families_recover_without_the_api_server(lab, installation, nodes, record_property):
+    services = serve_with_bfd(lab, installation)
+    with faults.without_api_server(lab):
+        assert_quick_recovery(lab, services.addresses, services.owner, record_property)
+
+
+@pytest.mark.lab(arguments=("--proxy", "iptables"))
+def test_connections_pass_a_forward_policy_of_drop_with_any_masquerade_bit(lab, installation, record_property):
+    """Only kube-proxy's rule for its own mark accepts the first packet."""
+
+    def set_policy(policy):
+        for node in lab.nodes:
+            for program in "iptables", "ip6tables":
+                verb = "-A" if policy == "DROP" else "-D"
+                lab.on(node, f"{program} -P FORWARD {policy}")
+                for network in lab.pod_networks[program == "ip6tables" :: 2]:
+                    lab.on(node, f"{program} {verb} FORWARD -s {network} -j ACCEPT")
+                for other in lab.nodes:
+                    source = lab.host_address(other, 6 if program == "ip6tables" else 4)
+                    lab.on(node, f"{program} {verb} FORWARD -s {source} -j ACCEPT")
+
+    with faults.changed(lambda text: lab.configure_kube_proxy("proxy-settings", text), "iptables: {masqueradeBit: 3}", ""):
+        services = serve_with_bfd(lab, installation)
+        with faults.changed(set_policy, "DROP", "ACCEPT"):
+            assert_quick_recovery(lab, services.addresses, services.owner, record_property)
+
+
+@pytest.mark.lab(arguments=("--proxy", "iptables"))
+def test_source_ranges_still_exclude_clients(lab, installation):
+    """In iptables mode, kube-proxy excludes a client by not translating its connection."""
+    services = installation.serve()
+    client = f"{lab.host_address('client')}/32"
+    [allowed, _], [excluded, _] = (
+        installation.expose(name, "layer2", loadBalancerSourceRanges=[block, "fd00::/128"])
+        for name, block in {"allowed": client, "excluded": "203.0.113.0/24"}.items()
+    )
+    wait_until_serving([allowed])
+    with Requests([excluded], 5, connects) as forbidden, faults.isolated(lab, services.owner):
+        wait_until_serving([allowed], timeout=25)
+        assert excluded in lab.on(lab.other_node(services.owner), "nft list table inet metallb-bypass")
+        time.sleep(2)
+    assert len(forbidden.failures()) == forbidden.count
+
+
+def test_a_udp_flow_leaves_the_pod_of_a_failed_node(lab, installation):
+    services = installation.serve()
+    ports = [{"port": 53, "protocol": "UDP", "targetPort": 8053}]
+    [address, _] = installation.expose("dns", "layer2", ports=ports)
+    owner = lab.default_owner(address)
+    failing = lab.other_node(owner)
+    [pod] = lab.api.list("Pod", labels="app=web", fields=f"spec.nodeName={failing}")
+
+    def targets():
+        return re.findall(r"dport=53 .*?src=(\S+)", lab.on(owner, f"conntrack --dump --proto udp --orig-dst {address}"))
+
+    with contextlib.ExitStack() as stack:
+        flows = [stack.enter_context(socket.socket(type=socket.SOCK_DGRAM)) for _ in range(40)]
+        wait_until(lambda: lab.responders(address) == {owner}, "the address is announced")
+        stack.enter_context(repeating(lambda: [flow.sendto(b"x", (address, 53)) for flow in flows], 0.2))
+        wait_until(lambda: pod["status"]["podIP"] in targets(), "a flow leads to the Pod")
+        with faults.hidden_from_kubernetes(lab, failing), faults.isolated(lab, failing):
+            wait_until(lambda: len(now := targets()) == len(flows) and pod["status"]["podIP"] not in now, "all flows move", 20)
+    lab.wait_for_default_owner(services.address)
+
+
+@pytest.mark.extensions(failover={"serviceProbes": "Disabled"})
+def test_a_node_that_still_answers_is_not_bypassed(lab, installation):
+    """Without probes of Services, the speakers take a blocked gossip port for a crash."""
+    services = installation.serve()
+    node, seen = services.owner, set()
+    ports = "meta l4proto { tcp, udp } th dport 7946"
+    with repeating(lambda: seen.update(bypassing_nodes(lab)), 0.2):
+        with faults.dropping(lab, f"iifname {node} {ports}", f"oifname {node} {ports}"):
+            logs = f"kubectl -n {NAMESPACE} logs --selector component=speaker"
+            wait_until(lambda: "a node is considered dead" in run(logs), "the speakers give up on the node", interval=0.5)
+            time.sleep(5)
+        lab.wait_for_default_owner(services.address)
+        with faults.paused(lab.processes(node, "kubelet")):
+            faults.send(signal.SIGKILL, lab.processes(node, "speaker"))
+            time.sleep(10)
+        installation.replace_speakers(node)
+    assert seen == set()
+
+
+def test_the_rules_of_a_killed_speaker_expire_and_its_successor_removes_them(lab, installation):
+    services = installation.serve()
+    node = lab.other_node(services.owner)
+    with faults.hidden_from_kubernetes(lab, services.owner), faults.isolated(lab, services.owner):
+        wait_until(lambda: node in bypassing_nodes(lab), "the node bypasses the Pod", 30)
+        time.sleep(20)
+        assert services.address in lab.on(node, "nft list table inet metallb-bypass"), "the speaker renews the elements"
+        with faults.paused(lab.processes(node, "kubelet")):
+            faults.send(signal.SIGKILL, lab.processes(node, "speaker"))
+            wait_until(lambda: services.address not in lab.on(node, "nft list table inet metallb-bypass"), "they expire", 20)
+        wait_until(lambda: node not in bypassing_nodes(lab), "the new speaker removes the table")
+
+
+@pytest.mark.extensions(failover={"connections": "Reset"})
+def test_reset_turns_the_bypass_off(lab, installation):
+    services = installation.serve()
+    with faults.isolated(lab, services.owner):
+        lab.seconds_until_move(services.address, services.owner)
+        time.sleep(3)
+        assert bypassing_nodes(lab) == set()
