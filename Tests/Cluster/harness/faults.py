@@ -94,7 +94,7 @@ def anti_spoofing(lab: Lab) -> FilterFault:
     """Lets a node send only from the addresses of itself, its Pods and the pools, like port security with allowed address pairs."""
     matches = []
     for node in lab.nodes:
-        own = [lab.host_address(node, 4), lab.host_address(node, 6), *lab.api.get("Node", node)["spec"]["podCIDRs"]]
+        own = [source(node, version) for source in (lab.host_address, lab.pod_network) for version in (4, 6)]
         allowed = [*own, *lab.ranges.values(), *ROUTED.values(), "fe80::/10", "::"]
         for keyword, sources in itertools.groupby(sorted(allowed, key=ip_keyword), ip_keyword):
             matches.append(f"iifname {node} {keyword} saddr != {{ {', '.join(sources)} }}")

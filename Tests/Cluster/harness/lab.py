@@ -138,10 +138,13 @@ class Lab(contextlib.AbstractContextManager):
         number = {"client": 2, "router": 3, "control": 4}.get(host) or 11 + self.nodes.index(host)
         return re.sub(r"\w+$", str(number), self.address(version=version))
 
+    def pod_network(self, node: str, version: int = 4) -> str:
+        return self.on(self.other_node(node), f"ip -{version} route show via {self.host_address(node, version)}").split()[0]
+
     @property
     def pod_networks(self) -> list[str]:
         """The IPv4 and the IPv6 range of each node's Pods, in turn."""
-        return [network for node in self.api.list("Node") for network in node["spec"]["podCIDRs"]]
+        return [self.pod_network(node, version) for node in self.nodes for version in (4, 6)]
 
     def other_node(self, node: str) -> str:
         return self.nodes[self.nodes.index(node) - 1]

@@ -5,6 +5,7 @@ emulation.py describes the cluster. The tests of a kernel share one boot, and no
 
 import contextlib
 import platform
+import re
 
 import pytest
 
@@ -199,9 +200,9 @@ def test_connections_survive_a_handover_in_both_directions(guest):
 
 
 @release_only
-def test_host_rules_are_removed_in_ipvs_mode(guest):
-    def has_host_rules():
-        return "inet metallb" in guest.run("nft list tables")
+def test_in_ipvs_mode_the_tables_are_removed_and_addresses_still_move(guest):
+    def tables():
+        return set(re.findall(r"metallb\S*", guest.run("nft list tables")))
 
     def restart_kube_proxy(mode):
         guest.stop("kube-proxy")
@@ -210,12 +211,13 @@ def test_host_rules_are_removed_in_ipvs_mode(guest):
         guest.start("kube-proxy", emulation.kube_proxy(1, mode))
 
     addresses = guest.expose(PLAIN) + guest.expose(VLAN_ON_BOND)
-    eventually(has_host_rules, "the speaker has host rules")
+    eventually(lambda: tables() == {"metallb", "metallb-handover"}, "the speaker has its tables")
     with changed(restart_kube_proxy, "ipvs", "iptables"):
         for address in addresses:
             eventually(lambda: address in guest.run("ip address show kube-ipvs0"), f"IPVS has {address}")
-        eventually(lambda: not has_host_rules(), "the speaker removes its host rules")
+        eventually(lambda: not tables(), "the speaker removes its tables")
         wait_until_served(addresses)
+        check_failover(guest, "eth1", addresses[:2])
 
 
 @release_only

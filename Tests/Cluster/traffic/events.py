@@ -13,7 +13,7 @@ from harness import NAMESPACE, faults
 from harness.api import condition, new_object
 from harness.commands import real_time_priority, run
 from harness.installation import Installation, advertised_pool
-from harness.traffic import Requests, Streams, connects, ip_version, repeating, wait_until_serving
+from harness.traffic import Requests, Streams, connects, ip_keyword, ip_version, repeating, wait_until_serving
 from harness.waiting import wait_until
 
 # The number of streams to each Service. A few are enough where all take the same path. `ipv6` and `second` use layer 2 and
@@ -63,12 +63,12 @@ class Event:
 class Cluster:
     """Has the Services in STREAMS, with a Pod on each node. The last node owns all layer 2 addresses."""
 
-    def __init__(self, lab, cleanup, implementation, extensions=None):
+    def __init__(self, lab, cleanup, implementation):
         self.lab = lab
         self.owner = lab.nodes[-1]
         # The operator and the controller stay off the node that fails, so that they do not slow down its recovery.
         with self.taint(self.owner, "NoSchedule"):
-            self.installation = installation = Installation(lab, implementation, extensions)
+            self.installation = installation = Installation(lab, implementation)
         cleanup.enter_context(faults.second_network(lab))
         layer2 = self.owned_addresses(lab.address())
         self.layer2 = {
@@ -304,6 +304,45 @@ class Cluster:
             yield
 
     # Settings
+
+    @contextlib.contextmanager
+    def anti_spoofing(self):
+        """The filter is older than the speakers, which give up on a path after 10 s."""
+        with faults.anti_spoofing(self.lab):
+            self.installation.replace_speakers()
+            time.sleep(10)
+            yield
+        self.installation.replace_speakers()
+
+    @contextlib.contextmanager
+    def strict_rp_filter(self):
+        with contextlib.ExitStack() as stack:
+            for node in self.lab.nodes:
+                stack.enter_context(faults.sysctl(self.lab, node, "net.ipv4.conf.all.rp_filter", 1))
+            yield
+
+    def from_cluster(self):
+        """Returns the rules that accept packets from Pods, from the nodes and from the control plane."""
+        lab = self.lab
+        sources = lab.pod_networks + [lab.host_address(host, version) for host in ["control", *lab.nodes] for version in (4, 6)]
+        return [f"{ip_keyword(source)} saddr {source} accept" for source in sources]
+
+    @contextlib.contextmanager
+    def firewalld(self):
+        """The rules of firewalld's default zone, with the cluster in the trusted zone as the guide requires."""
+        neighbors = "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept"
+        zone = ["ct state { established, related } accept", "ct status dnat accept", "iifname lo accept", "ct state invalid drop"]
+        zone += [*self.from_cluster(), neighbors, "reject with icmpx admin-prohibited"]
+        reverse_path = [neighbors, "meta nfproto ipv6 fib saddr . mark . iif oif missing drop"]
+        with contextlib.ExitStack() as stack:
+            for hook, rules in {"prerouting": reverse_path, "input": zone, "forward": zone}.items():
+                stack.enter_context(faults.filtering_on_nodes(self.lab, hook, *rules, priority=10))
+            yield
+
+    def forward_drop(self):
+        """Like Docker's policy, with the exceptions that Flannel adds for its Pods."""
+        rules = [f"{ip_keyword(pods)} {side} {pods} accept" for pods in self.lab.pod_networks for side in ("saddr", "daddr")]
+        return faults.filtering_on_nodes(self.lab, "forward", *rules, "drop", priority=0)
 
     @contextlib.contextmanager
     def vlan(self):

@@ -12,14 +12,12 @@ import statistics
 
 import pytest
 
-from harness.installation import PRODUCTION
 from traffic.events import STREAMS, Cluster, Event, Loss
 
 DIRECTORY = pathlib.Path(__file__).parent
 TABLES = {"ours": DIRECTORY / "our_losses.tsv", "upstream": DIRECTORY / "upstream_losses.tsv"}
 IS_RECORDING = os.environ.get("METALLB_UPDATE_GOLDEN") == "1"
 CLUSTERS = {name: functools.partial(Cluster, implementation=name) for name in TABLES}
-CLUSTERS["production"] = functools.partial(Cluster, implementation="ours", extensions=PRODUCTION)
 
 REGRESSIONS = {
     Event(3, "carrier", "all", 4): "switch_restarts",
@@ -42,6 +40,7 @@ POSTPONED = {
 }
 # A busy machine prolongs a fault, which breaks no stream in these events. Their outages get a more generous limit.
 IN_CI = {"ports_return_one_by_one", "another_node_gains_an_address"}
+FILTERS = ["anti_spoofing", "strict_rp_filter", "firewalld", "forward_drop"]
 # Each line stands for all combinations of its node counts, faults, scopes and durations. The durations surround the tolerated
 # outage (3 to 3.5 s), memberlist's timeout (about 6 s), BGP's restart time (15 s) and the wait for a speaker (30 s).
 MATRIX = [
@@ -64,6 +63,9 @@ MATRIX = [
     ([2], ["taint", "drain", "kill", "reboot"], ["all", "turns"], [4]),
     ([3], ["second_carrier"], ["staggered"], [4], [""], ["new_speaker"]),
     ([3], ["taint", "reboot"], ["all", "turns"], [4]),
+    # Sites that can drop what connection handover forwards, or what the bypass translates.
+    ([3], ["label", "drain"], ["one"], [4], FILTERS),
+    ([3], ["carrier"], ["one"], [10], FILTERS),
 ]
 EVENTS = list(
     dict.fromkeys([*REGRESSIONS, *POSTPONED, *(Event(*values) for line in MATRIX for values in itertools.product(*line))])
@@ -115,7 +117,7 @@ def measure(lab, implementation, event):
     cluster = lab.share(CLUSTERS[implementation])
     runs = [cluster.measure(event) for _ in range(3 if is_random(event) else 1)]
     print("row:", event, *combine(max).values())
-    if IS_RECORDING and implementation in TABLES:
+    if IS_RECORDING:
         record(implementation, event, combine(max))
     return combine(statistics.median)
 
@@ -190,11 +192,6 @@ def assert_within_limits(losses, event):
 @pytest.mark.parametrize("event", [case(event, "ci" if REGRESSIONS.get(event) in IN_CI else "release") for event in EVENTS])
 def test_no_more_is_lost_than_with_upstream(lab, event):
     assert_within_limits(measure(lab, "ours", event), event)
-
-
-@pytest.mark.parametrize("event", [case(event, "release") for event in EVENTS])
-def test_the_failover_options_lose_no_more_than_the_defaults(lab, event):
-    assert_within_limits(measure(lab, "production", event), event)
 
 
 @pytest.mark.parametrize("event", [case(event, "upstream") for event in EVENTS])

@@ -91,7 +91,7 @@ struct BypassTableTests {
 
     /// Returns the translated destination of each conntrack entry, keyed by the client's port.
     func entries() async throws -> [Int: String] {
-      let rows = try await node.run("conntrack", "--dump", "--orig-dst", service)
+      let rows = try await node.run("sh", "-c", "conntrack -L -d \(service) 2>/dev/null")
       return rows.split(separator: "\n").reduce(into: [:]) { entries, row in
         func values(_ name: String) -> [Substring] {
           row.split(separator: " ").filter { $0.hasPrefix(name) }.map { $0.dropFirst(name.count) }
