@@ -1,95 +1,211 @@
-"""Measures what clients lose when a node crashes or a Deployment is updated, and what a replaced speaker writes to etcd.
+"""Measures what clients lose when a node crashes or shuts down, or when an ingress controller is updated, and what a replaced
+speaker writes to etcd.
 
-Each configuration runs on its own three-node lab, with the default timers of Kubernetes. Run it as root and on an idle machine, with
-hack/bench recovery. Set METALLB_UPSTREAM to add upstream.
+Each implementation runs on its own lab, with its default settings and the default timers of Kubernetes. Run it as root and on an idle
+machine, with hack/bench recovery. Set METALLB_UPSTREAM to add upstream.
 """
 
 import argparse
+import contextlib
+import ipaddress
 import math
+import socket
 import time
+from collections.abc import Iterator
 
 from comparison import OURS, THEIRS, Comparison, UpstreamChart, publish
-from harness import BINARIES, UPSTREAM, faults, reports
-from harness.api import condition
-from harness.installation import PRODUCTION, Installation
-from harness.lab import Lab
-from harness.traffic import Requests, wait_until_serving
-from harness.waiting import wait_until
+from harness import BINARIES, ROOT, UPSTREAM, faults, reports
+from harness.api import condition, metallb_object, new_object
+from harness.commands import run
+from harness.installation import Installation
+from harness.lab import Lab, LabOptions
+from harness.traffic import Requests, Streams, wait_until_serving
+from harness.waiting import seconds_until, wait_until
 
-WITH_SAMPLE = "With the production sample"
-SERVICES = 79
+Rows = Iterator[tuple[str, float]]
+REPLACED_SERVICES = 79
+BYPASSED_SERVICES = 3000
+CRASH = "The owner crashes, policy Cluster"
 
 
-def replacements(installation):
-    api = installation.api
-    reports.announce(installation, SERVICES)
+def replacements(installation: Installation) -> Rows:
+    api, count = installation.api, REPLACED_SERVICES
+    reports.announce(installation, count)
     for _ in range(options.rounds):
         with reports.counting_writes(api) as writes:
             installation.replace_speakers(reports.NODE)
             time.sleep(20)
-            wait_until(lambda: reports.statuses(api) == [SERVICES, SERVICES], "the speaker has reported", interval=1)
-        yield f"A speaker with {SERVICES} Services is replaced: writes of statuses and events", writes.total()
+            wait_until(lambda: reports.statuses(api) == [count, count], "the speaker has reported", interval=1)
+        yield f"A speaker with {count} Services is replaced: writes of statuses and events", writes.total()
     api.delete("L2Advertisement", "bgp")
-    for index in range(SERVICES):
+    for index in range(count):
         api.delete("Service", f"web-{index}")
 
 
-def rolling_updates(installation):
-    layer2, routed = (addresses[:1] for addresses in installation.serve_from_two_nodes())
+def deploy_traefik(installation: Installation) -> None:
+    """Runs two Pods of Traefik with HTTP/3 on port 8443, and an Ingress for the Service `web`."""
+    run("""kubectl create clusterrolebinding traefik --clusterrole=cluster-admin --serviceaccount=default:default
+        kubectl create ingress web --rule='/*=web:80'""")
+    files = {"traefik": (ROOT / ".build/programs/bin/traefik").resolve(), "lib": "/lib", "lib64": "/lib64"}
+    entry_points = ["web.address=:8080", "quic.address=:8443", "quic.http3=true", "quic.http.tls=true"]
+    installation.deploy(
+        "rolling",
+        2,
+        volumes=[{"name": name, "hostPath": {"path": str(path)}} for name, path in files.items()],
+        volumeMounts=[{"name": name, "mountPath": f"/{name}", "readOnly": True} for name in files],
+        command=["/traefik"],
+        args=["--providers.kubernetesingress", "--global.checknewversion=false", *(f"--entrypoints.{x}" for x in entry_points)],
+        lifecycle={"preStop": {"sleep": {"seconds": 5}}},
+    )
+
+
+def negotiates_quic(address: str) -> bool:
+    """Returns whether a server responds to a QUIC packet with an unknown version (RFC 9000, section 6)."""
+    with contextlib.suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as flow:
+        flow.settimeout(0.9)
+        flow.sendto(bytes.fromhex("c0 1a2a3a4a 08 0102030405060708 00").ljust(1200, b"\0"), (address, 443))
+        return bool(flow.recv(1500))
+    return False
+
+
+def rolling_updates(installation: Installation) -> Rows:
+    deploy_traefik(installation)
+    tcp = {"name": "http", "port": 80, "targetPort": 8080}
+    udp = {"name": "quic", "port": 443, "targetPort": 8443, "protocol": "UDP"}
+    addresses = {
+        (mode, kind): installation.expose(f"rolling-{pool}-{len(ports)}", pool, "Local", app="rolling", ports=ports)[0]
+        for mode, pool in {"layer 2": "layer2", "BGP": "bgp"}.items()
+        for kind, ports in {"": [tcp], " with HTTP/3": [tcp, udp]}.items()
+    }
     for _ in range(options.rounds):
-        installation.lab.wait_for_routes(routed, 2)
-        wait_until_serving(layer2 + routed)
+        installation.lab.wait_for_routes([address for (mode, _), address in addresses.items() if mode == "BGP"], 2)
+        wait_until_serving(addresses.values())
         time.sleep(5)
-        patience = {"connect_timeout": 30, "timeout": 10, "duration": 1}
-        with Requests(layer2, **patience) as direct, Requests(routed, **patience) as through_router:
+        clients = {}
+        with contextlib.ExitStack() as stack:
+            for (mode, kind), address in addresses.items():
+                row = f"Rolling update, policy Local, {mode}{kind}: failed"
+                clients[f"{row} connections (%)"] = stack.enter_context(
+                    Requests([address], connect_timeout=30, timeout=10, duration=1)
+                )
+                if kind:
+                    clients[f"{row} UDP flows (%)"] = stack.enter_context(Requests([address], send=negotiates_quic))
             installation.replace_both_pods()
-        for mode, requests in ("layer 2", direct), ("BGP", through_router):
-            yield f"Rolling update, policy Local, {mode}: failed connections (%)", 100 * len(requests.failures()) / requests.count
+        for row, requests in clients.items():
+            yield row, 100 * len(requests.failures()) / requests.count
+    run("kubectl delete deployment rolling")
 
 
-def crashes(installation, address):
-    lab = installation.lab
+def wait_until_healthy(lab: Lab, address: str) -> str:
+    """Returns the owner of the address."""
 
-    def are_pods_ready():
+    def are_pods_ready() -> bool:
         return all(condition(pod, "Ready").get("status") == "True" for pod in lab.api.list("Pod", ""))
 
-    for number in range(options.rounds):
-        wait_until(are_pods_ready, "all Pods are ready", interval=1)
-        wait_until_serving([address])
-        # MarkNotReady ignores a node that fails again within a minute after its return.
-        time.sleep(70 if number else 10)
-        with faults.isolated(lab, node := lab.wait_for_default_owner(address)), Requests([address]) as requests:
+    wait_until(are_pods_ready, "all Pods are ready", interval=1)
+    wait_until_serving([address])
+    time.sleep(10)
+    return lab.wait_for_default_owner(address)
+
+
+def outage(requests: Requests) -> float:
+    try:
+        requests.wait_for_recovery()
+    except AssertionError:
+        return math.inf
+    return requests.outage()
+
+
+def crashes(lab: Lab, address: str) -> Rows:
+    for _ in range(options.rounds):
+        with faults.isolated(lab, node := wait_until_healthy(lab, address)), Requests([address]) as requests:
             yield "The owner crashes: another node has the address (s)", lab.seconds_until_move(address, node)
-            try:
-                requests.wait_for_recovery()
-                outage = requests.outage()
-            except AssertionError:
-                outage = math.inf
-            yield "The owner crashes, policy Cluster: last failed connection (s)", outage
-            yield "The owner crashes, policy Cluster: failed connections, at 20 per second", len(requests.failures())
+            yield f"{CRASH}: last failed connection (s)", outage(requests)
+            yield f"{CRASH}: failed connections, at 20 per second", len(requests.failures())
 
 
-def measure(name):
-    with Lab() as lab, lab.as_client():
-        if name == THEIRS:
-            installation = UpstreamChart(lab, uses_frr_k8s=False)
-        else:
-            installation = Installation(lab, extensions=PRODUCTION if name == WITH_SAMPLE else None)
-        yield from replacements(installation)
-        services = installation.serve(holdTime=None, extensions=None)
-        yield from rolling_updates(installation)
-        yield from crashes(installation, services.address)
+def shutdowns(lab: Lab, address: str) -> Rows:
+    for _ in range(options.rounds):
+        node = wait_until_healthy(lab, address)
+        with Streams([address]) as streams:
+            start = time.monotonic()
+            with faults.powered_off(lab, node):
+                streams.broken(patience=120)
+                yield "The owner starts an orderly shutdown: its last connection is reset (s)", time.monotonic() - start
 
 
+def crashes_without_control_plane(installation: Installation) -> Rows:
+    """Serves from a StatefulSet on two nodes. Neither the API server nor the controller manager responds."""
+    lab, api = installation.lab, installation.api
+    address = installation.serve().address
+    spec = api.get("Deployment", "web")["spec"]
+    api.delete("Deployment", "web")
+    api.apply(
+        new_object("apps/v1", "StatefulSet", "web", "default", spec={k: spec[k] for k in ("replicas", "selector", "template")})
+    )
+    run("kubectl rollout status statefulset/web --timeout=3m")
+    for _ in range(options.rounds):
+        node = wait_until_healthy(lab, address)
+        with faults.without_api_server(lab), faults.isolated(lab, node), Requests([address]) as requests:
+            yield "The same with two nodes, a StatefulSet and no control plane: last failure (s)", outage(requests)
+
+
+def large_bypasses(installation: Installation) -> Rows:
+    lab, api = installation.lab, installation.api
+    [address, _] = api.wait_for_addresses("web")
+    network = ipaddress.ip_network("100.64.0.0/20")
+    api.apply(
+        metallb_object("IPAddressPool", "many", addresses=[str(network)]),
+        metallb_object("BGPAdvertisement", "many", ipAddressPools=["many"], aggregationLength=network.prefixlen),
+    )
+    [template] = [
+        item for item in api.list("EndpointSlice", labels="kubernetes.io/service-name=web") if item["addressType"] == "IPv4"
+    ]
+    fields = {name: template[name] for name in ("addressType", "endpoints", "ports")}
+    for name in (f"many-{index}" for index in range(BYPASSED_SERVICES)):
+        installation.create_service(
+            name, "many", selector=None, ipFamilyPolicy="SingleStack", allocateLoadBalancerNodePorts=False
+        )
+        labels = {"kubernetes.io/service-name": name}
+        api.apply(new_object("discovery.k8s.io/v1", "EndpointSlice", name, "default", labels, **fields))
+    api.wait_for_addresses(name)
+    for _ in range(options.rounds):
+        node = wait_until_healthy(lab, address)
+        with faults.isolated(lab, node):
+            lab.seconds_until_move(address, node)
+            other = lab.other_node(node)
+            seconds = seconds_until(lambda: "metallb-bypass" in lab.on(other, "nft list tables inet"), "the rules exist")
+            yield f"With {BYPASSED_SERVICES:,} Services: from the address's move until the bypass is in place (s)", seconds
+            assert lab.on(other, "nft list map inet metallb-bypass frontends4").count("goto") >= BYPASSED_SERVICES
+
+
+def measure(name: str) -> Rows:
+    parts = options.parts
+    if {"replacement", "update", "crash", "shutdown"} & set(parts):
+        with Lab() as lab, lab.as_client():
+            installation = UpstreamChart(lab, uses_frr_k8s=False) if name == THEIRS else Installation(lab)
+            yield from replacements(installation) if "replacement" in parts else ()
+            address = installation.serve(holdTime=None, extensions=None).address
+            yield from rolling_updates(installation) if "update" in parts else ()
+            yield from crashes(lab, address) if "crash" in parts else ()
+            yield from shutdowns(lab, address) if "shutdown" in parts else ()
+    if name == OURS and "bypass" in parts:
+        with Lab(LabOptions(nodes=2)) as lab, lab.as_client():
+            installation = Installation(lab)
+            yield from crashes_without_control_plane(installation)
+            yield from large_bypasses(installation)
+
+
+PARTS = ["replacement", "update", "crash", "shutdown", "bypass"]
 parser = argparse.ArgumentParser(prog="hack/bench recovery", description=__doc__)
+parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS, help="the parts to run (default: all)")
 parser.add_argument("--rounds", type=int, default=3, help="the number of rounds (default: %(default)s)")
 parser.add_argument("--record", action="store_true", help="publish the results in the guide")
 options = parser.parse_args()
-builds = [f"{name}={BINARIES}/metallb" for name in (OURS, WITH_SAMPLE)]
-table = Comparison(builds + ([f"{THEIRS}={UPSTREAM}"] if UPSTREAM else []))
+table = Comparison([f"{OURS}={BINARIES}/metallb"] + ([f"{THEIRS}={UPSTREAM}"] if UPSTREAM else []))
 for name in table.paths:
     for row, value in measure(name):
         table.add(name, row, round(value, 2))
 table.print_table("recovery")
 if options.record:
-    publish("recovery", table, table.paths)
+    publish("recovery", table)

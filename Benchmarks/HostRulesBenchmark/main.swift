@@ -101,7 +101,7 @@ try await TestNamespace.with(3) { namespaces in
 
   var differences: [Double] = []
   for _ in 0..<runs {
-    _ = try await measureCommit(HostTable.removalTransaction, in: node)
+    _ = try await measureCommit(.removing(table: HostTable.name), in: node)
     let without = try await measureForwarding(from: client)
     _ = try await measureCommit(whole, in: node)
     let with = try await measureForwarding(from: client)

@@ -9,11 +9,4 @@ struct NodeDiskTests {
       for: "/nowhere", requiredBytes: 2_000_000_000)
     for detail in ["/nowhere", " 0 MB", " 2000 MB"] { #expect(problem?.contains(detail) == true) }
   }
-
-  @Test func `Nodes send four heartbeats per grace period`() {
-    #expect(KubernetesCluster.heartbeatConfiguration(gracePeriod: nil) == "")
-    #expect(
-      KubernetesCluster.heartbeatConfiguration(gracePeriod: .seconds(8))
-        == "nodeLeaseDurationSeconds: 8\nnodeStatusUpdateFrequency: 2s")
-  }
 }
