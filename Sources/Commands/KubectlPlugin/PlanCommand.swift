@@ -104,9 +104,6 @@ package struct PlanCommand: AsyncParsableCommand {
     guard !migrate || drain == nil && delete.isEmpty else {
       throw ValidationError("--migrate cannot be used with --drain or --delete.")
     }
-    guard !migrate || filename.count <= 1 else {
-      throw ValidationError("--migrate accepts only one --filename.")
-    }
     guard drain == nil || filename.isEmpty && delete.isEmpty else {
       throw ValidationError("--drain cannot be used with --filename or --delete.")
     }

@@ -17,26 +17,12 @@ extension YAMLNode {
 
 /// Builds nodes from libyaml's events.
 private final class YAMLComposer {
-  /// A node, with its size and height after aliases are expanded.
-  private struct ComposedNode {
-    var node: YAMLNode
-    /// The number of values in the node, including the node itself. A scalar counts once more for every 64 bytes.
-    var valueCount: Int
-    /// The number of nesting levels below the node.
-    var height = 0
-
-    mutating func add(_ part: Self) {
-      valueCount += part.valueCount
-      height = max(height, part.height + 1)
-    }
-  }
-
   /// The maximum number of values that aliases and merge keys copy, in all documents together.
   private static let maximumCopiedValues = 500_000
 
   private let input: UnsafeBufferPointer<UInt8>
   private let parser: UnsafeMutablePointer<yaml_parser_t>
-  private var anchors: [String: ComposedNode] = [:]
+  private var anchors: [String: YAMLNode] = [:]
   private var copiedValues = 0
 
   /// - Parameter input: The stream, which must outlive the composer.
@@ -58,35 +44,46 @@ private final class YAMLComposer {
     var documents: [YAMLNode] = []
     _ = try nextEvent()  // Skip the stream start event.
     while try nextEvent().type != YAML_STREAM_END_EVENT {
-      let document = try compose(nextEvent(), depth: 0).node
+      let start = try nextEvent()
+      let document = try compose(start, depth: 0)
       if document.value != .null { documents.append(document) }
       anchors = [:]
       _ = try nextEvent()  // Skip the document end event.
+      // As in kubectl, a file that starts with JSON needs no `---` between its objects. jq prints none.
+      if start.isFlowMapping, documents.first?.line == 1,
+        case .scalar(let key)? = document.children.first?.content, !key.isPlain
+      {
+        parser.pointee.state = YAML_PARSE_IMPLICIT_DOCUMENT_START_STATE
+      }
     }
     return documents
   }
 
-  private func compose(_ event: Event, depth: Int) throws(YAMLError) -> ComposedNode {
+  private func compose(_ event: Event, depth: Int) throws(YAMLError) -> YAMLNode {
     try checkDepth(depth, line: event.line)
-    let composed: ComposedNode
+    let content: YAMLNode.Content
     switch event.type {
-    case YAML_SCALAR_EVENT:
-      composed = ComposedNode(
-        node: YAMLNode(content: .scalar(event.scalar), line: event.line),
-        valueCount: 1 + event.scalar.text.utf8.count / 64)
-    case YAML_SEQUENCE_START_EVENT: composed = try composeSequence(event, depth: depth)
-    case YAML_MAPPING_START_EVENT: composed = try composeMapping(event, depth: depth)
+    case YAML_SCALAR_EVENT: content = .scalar(event.scalar)
+    case YAML_SEQUENCE_START_EVENT: content = .sequence(try composeElements(depth: depth + 1))
+    case YAML_MAPPING_START_EVENT: content = .mapping(try composeMembers(depth: depth + 1))
     case YAML_ALIAS_EVENT:
       guard let target = event.anchor.flatMap({ anchors[$0] }) else {
         throw YAMLError(message: "found undefined alias", line: event.line)
       }
-      try checkDepth(depth + target.height, line: event.line)
-      try countCopies(target.valueCount, line: event.line)
+      try checkCopy(of: target, depth: depth, line: event.line)
       return target
     default: throw YAMLError(message: "a value is missing", line: event.line)
     }
-    if let anchor = event.anchor { anchors[anchor] = composed }
-    return composed
+    let node = YAMLNode(content: content, line: event.line)
+    if let anchor = event.anchor { anchors[anchor] = node }
+    return node
+  }
+
+  /// Applies the limits to the expansion of an alias. A scalar counts once more for every 64 bytes.
+  private func checkCopy(of node: YAMLNode, depth: Int, line: Int) throws(YAMLError) {
+    try checkDepth(depth, line: line)
+    try countCopies(1 + (node.text?.utf8.count ?? 0) / 64, line: line)
+    for child in node.children { try checkCopy(of: child, depth: depth + 1, line: line) }
   }
 
   private func checkDepth(_ depth: Int, line: Int) throws(YAMLError) {
@@ -103,46 +100,37 @@ private final class YAMLComposer {
       line: line)
   }
 
-  private func composeSequence(_ start: Event, depth: Int) throws(YAMLError) -> ComposedNode {
+  private func composeElements(depth: Int) throws(YAMLError) -> [YAMLNode] {
     var elements: [YAMLNode] = []
-    var total = ComposedNode(
-      node: YAMLNode(content: .sequence([]), line: start.line), valueCount: 1)
     while case let event = try nextEvent(), event.type != YAML_SEQUENCE_END_EVENT {
-      let element = try compose(event, depth: depth + 1)
-      total.add(element)
-      elements.append(element.node)
+      elements.append(try compose(event, depth: depth))
     }
-    total.node.content = .sequence(elements)
-    return total
+    return elements
   }
 
   private typealias Member = (key: YAMLNode, value: YAMLNode)
 
-  private func composeMapping(_ start: Event, depth: Int) throws(YAMLError) -> ComposedNode {
+  private func composeMembers(depth: Int) throws(YAMLError) -> [Member] {
     var members: [Member] = []
     var lines: [String: Int] = [:]
-    var total = ComposedNode(node: YAMLNode(content: .mapping([]), line: start.line), valueCount: 1)
     while case let event = try nextEvent(), event.type != YAML_MAPPING_END_EVENT {
-      let key = try compose(event, depth: depth + 1)
-      let value = try compose(nextEvent(), depth: depth + 1)
-      total.add(key)
-      total.add(value)
-      if case .scalar(let scalar) = key.node.content, scalar.isMergeKey {
-        members += try mergedMembers(of: value.node, line: event.line)
-      } else if let name = key.node.text, let line = lines.updateValue(event.line, forKey: name) {
+      let key = try compose(event, depth: depth)
+      let value = try compose(nextEvent(), depth: depth)
+      if case .scalar(let scalar) = key.content, scalar.isMergeKey {
+        members += try mergedMembers(of: value, line: event.line)
+      } else if let name = key.text, let line = lines.updateValue(event.line, forKey: name) {
         throw YAMLError(message: "duplicate key \"\(name)\": remove one of them", line: line)
       } else {
-        members.append((key.node, value.node))
+        members.append((key, value))
       }
     }
-    if members.count > lines.count {
-      // The last value wins, as in kubectl. Unlike in the YAML specification, `<<` overrides the keys before it.
-      var names = Set<String>()
-      members = members.reversed().filter { $0.key.text.map { names.insert($0).inserted } ?? true }
-      members.reverse()
+    guard members.count > lines.count else { return members }
+    // The last value wins, as in kubectl. Unlike in the YAML specification, `<<` overrides the keys before it.
+    var names = Set<String>()
+    let winners = members.reversed().filter {
+      $0.key.text.map { names.insert($0).inserted } ?? true
     }
-    total.node.content = .mapping(members)
-    return total
+    return winners.reversed()
   }
 
   /// Returns the members that a merge key adds (https://yaml.org/type/merge.html), from lowest to highest precedence.
@@ -187,6 +175,7 @@ private struct Event {
   var anchor: String?
   /// The value of a scalar event.
   var scalar = YAMLScalar(text: "", isPlain: true)
+  var isFlowMapping = false
 
   init(_ event: yaml_event_t) {
     type = event.type
@@ -205,6 +194,7 @@ private struct Event {
       anchor = event.data.sequence_start.anchor.map { String(cString: $0) }
     case YAML_MAPPING_START_EVENT:
       anchor = event.data.mapping_start.anchor.map { String(cString: $0) }
+      isFlowMapping = event.data.mapping_start.style == YAML_FLOW_MAPPING_STYLE
     default: break
     }
   }

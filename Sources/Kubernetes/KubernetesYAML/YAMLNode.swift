@@ -23,6 +23,15 @@ package struct YAMLNode: Sendable {
     guard case .scalar(let scalar) = content else { return nil }
     return scalar.value
   }
+
+  /// The elements of a sequence, or the keys and values of a mapping.
+  var children: [YAMLNode] {
+    switch content {
+    case .scalar: []
+    case .sequence(let elements): elements
+    case .mapping(let members): members.flatMap { [$0.key, $0.value] }
+    }
+  }
 }
 
 /// An error in YAML input, according to the parsing rules that Kubernetes uses.

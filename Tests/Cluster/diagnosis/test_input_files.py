@@ -80,7 +80,7 @@ INVALID_FORMS = {
     "UTF-16 without a byte order mark": (lambda document: plain(document).encode("utf-16-le"), "line 1: .*UTF-8"),
     "duplicate keys": (lambda document: plain(document) * 2, "line 1: .*duplicate key"),
     "a merge key without a mapping": (lambda document: "<<: text\n" + plain(document), "line 1: .*<< must be a mapping"),
-    "JSON without separators": (lambda document: f"{json.dumps(document)}\n" * 2, "line 2: .*---"),
+    "flow style without separators": (lambda document: plain(document, default_flow_style=True, width=1e6) * 2, "line 2: .*---"),
 }
 
 

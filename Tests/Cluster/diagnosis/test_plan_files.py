@@ -270,6 +270,13 @@ def test_plan_accepts_the_names_that_kubectl_prints(selection, status, text):
     assert result.returncode == status and text in result.stdout, result.stdout
 
 
+def test_plan_reads_all_objects_that_jq_prints():
+    text = "".join(json.dumps(item, indent=2) + "\n" for item in (pool(), service(address="203.0.113.7")))
+    assert len(run("kubectl apply --dry-run=server -o name -f -", input=text).split()) == 2
+    result = attempt("metallb plan -f -", input=text)
+    assert result.returncode == 2 and "Loses" in result.stdout, result
+
+
 def test_plan_changes_nothing(control_plane):
     def versions():
         kinds = "IPAddressPool", "Service", "Secret", "Namespace"

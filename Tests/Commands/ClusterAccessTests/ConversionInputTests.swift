@@ -113,7 +113,7 @@ struct ConversionInputTests {
   }
 
   @Test func `An object that cannot be decoded is reported with its field`() {
-    let error = #expect(throws: InvalidObjectError.self) {
+    let error = #expect(throws: ConfigurationChangeError.self) {
       try ConversionInput(
         manifests:
           "{apiVersion: metallb.io/v1beta1, kind: AddressPool, metadata: {name: a}, spec: {protocol: bgp}}"

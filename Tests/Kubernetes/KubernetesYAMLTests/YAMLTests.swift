@@ -124,4 +124,17 @@ import Testing
         == "kind: ConfigMap\napiVersion: v1\ndata:\n  config: |\n    a: 1\n    b: 2\n")
     #expect(try [["a": 1], ["b": 2]].yamlDocuments() == "a: 1\n---\nb: 2\n")
   }
+
+  @Test(arguments: ["", " ", "\n", "\r\n\r\n", "\n---\n"])
+  func `JSON objects need no separator`(_ separator: String) throws {
+    let text = [#"{"a":1}"#, "{\n  \"b\": 2\n}", #"{"c": [3]}"#].joined(separator: separator)
+    #expect(try JSONValue.documents(yaml: text) == [["a": 1], ["b": 2], ["c": [3]]])
+  }
+
+  @Test(arguments: [
+    "{a: 1}\n{b: 2}", "  \"a\": 1\n\"b\": 2", #"{"a": 1}, {"b": 2}"#, "---\n{\"a\": 1}\n{\"b\": 2}",
+  ])
+  func `Other documents need a separator`(_ text: String) {
+    #expect(throws: YAMLError.self) { try JSONValue.documents(yaml: text) }
+  }
 }

@@ -13,23 +13,27 @@ package enum ConfigurationChange: Sendable, Hashable {
 }
 
 extension JSONValue {
+  /// Decodes an object of a user's file, converting an old version of a BGPPeer.
+  func decodeObject<R: KubernetesResource>() throws(ConfigurationChangeError) -> R {
+    do {
+      let isOldPeer = R.self == BGPPeer.self && self["apiVersion"] == "metallb.io/v1beta1"
+      let object = isOldPeer ? try BGPPeerConversion.convert(self, to: R.resource.apiVersion) : self
+      return try object.decode(R.self)
+    } catch {
+      throw .invalidSchema(
+        kind: R.resource.kind, name: namespacedName.name, reason: error.codingText)
+    }
+  }
+
   /// Decodes the object of a proposed change. A namespaced object must specify either MetalLB's namespace or no
   /// namespace.
   func decodeChangedObject<R: KubernetesResource>(
     _ type: R.Type, namespace: String
   ) throws(ConfigurationChangeError) -> R {
-    let name = namespacedName.name
-    var decoded: R
-    do {
-      let isOldPeer = type == BGPPeer.self && self["apiVersion"] == "metallb.io/v1beta1"
-      let object = isOldPeer ? try BGPPeerConversion.convert(self, to: R.resource.apiVersion) : self
-      decoded = try object.decode(type)
-    } catch {
-      throw .invalidSchema(kind: R.resource.kind, name: name, reason: error.codingText)
-    }
+    var decoded: R = try decodeObject()
     guard R.resource.isNamespaced else { return decoded }
     if let specified = decoded.metadata.namespace, specified != namespace {
-      throw .wrongNamespace(kind: R.resource.kind, name: name, namespace: specified)
+      throw .wrongNamespace(kind: R.resource.kind, name: namespacedName.name, namespace: specified)
     }
     decoded.metadata.namespace = namespace
     return decoded
