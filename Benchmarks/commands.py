@@ -36,6 +36,7 @@ COMMANDS = [
     "plan -f new-pool.yaml",
     "plan -f changed-pools.yaml",
     "plan -f changed-peer.yaml",
+    "plan -f changed-peers.yaml",
     "plan --delete ipaddresspool/pool",
     "plan --drain n0",
     "plan --migrate",
@@ -114,6 +115,7 @@ def create_cluster(plane: ControlPlane, factor: int) -> None:
         "new-pool": [pool(len(pools))],
         "changed-pools": [pool(number, autoAssign=False) for number in pools],
         "changed-peer": [peer(0, peerPort=1179)],
+        "changed-peers": [peer(number, holdTime="30s") for number in range(2 * nodes)],
     }
     for name, items in files.items():
         plane.write(f"{name}.yaml", yaml.safe_dump_all(items))

@@ -34,7 +34,7 @@ extension Inspector {
 
   /// Waits until the node announces no address and holds no connection, and returns the last plan.
   ///
-  /// - Parameter interval: The time between two checks. A speaker responds to at most 30 queries per minute.
+  /// - Parameter interval: The time between two checks. A speaker responds to at most 60 queries per minute.
   /// - Throws: `InspectionError` if connection handover is disabled.
   package func waitUntilDrained(
     _ node: String, timeout: Duration, interval: Duration = .seconds(3)

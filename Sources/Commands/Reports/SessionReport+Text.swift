@@ -42,7 +42,8 @@ extension SessionReport {
   }
 
   private var unselectedNodesText: TerminalText {
-    unselectedNodes.map { "BGPPeer \($0.peer) does not select node \($0.node)\n" }.joined()
+    unselectedNodes.map { "BGPPeer \($0.peer) does not select \($0.nodes.formattedList())\n" }
+      .joined()
   }
 
   /// Formats one line per prefix and peer.

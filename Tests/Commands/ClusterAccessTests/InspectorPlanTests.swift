@@ -116,7 +116,7 @@ struct InspectorPlanTests {
     try await withCluster { cluster in
       try cluster.inject(.status(500), ["ipaddresspools"], verbs: ["create", "patch"])
       let unchanged = try await report([try poolChange(addresses: "10.0.0.0/24")], cluster)
-      #expect(unchanged.isVerified && unchanged.workCounts == (0, 0))
+      #expect(unchanged.isVerified && unchanged.workCounts == (0, 0, 0))
       let changed = try await report([try poolChange(addresses: "10.0.0.0/23")], cluster)
       #expect(!changed.isDisruptive && changed.unverified.count == 1)
     }

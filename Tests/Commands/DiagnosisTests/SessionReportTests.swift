@@ -297,7 +297,7 @@ import Testing
     try report.filter(matching: "worker-1")
     #expect(report.result == .looksHealthy)
     #expect(report.emptyReason == .notSelected)
-    #expect(report.unselectedNodes.map(\.node) == ["worker-1"])
+    #expect(report.unselectedNodes.flatMap(\.nodes) == ["worker-1"])
     #expect(report.text(isWide: true).description.mentions("worker-1", "BGPPeer router-a"))
   }
 

@@ -42,11 +42,7 @@ extension ClusterState {
   func outlets(of service: Service, in configuration: ValidatedConfiguration) -> AnnouncementOutlets
   {
     var outlets = AnnouncementOutlets()
-    let isHandled =
-      service.hasClass(loadBalancerClass) || configuration.announcesOtherClassService(service)
-    guard isHandled, !sources.areSpeakersDisabled else { return outlets }
-    for address in service.ingressIPs.compactMap({ IPAddress($0) }) {
-      guard let pool = configuration.pool(containing: address) else { continue }
+    for (address, pool) in announceableAddresses(of: service, in: configuration) {
       for advertisement in pool.l2Advertisements(selecting: service) {
         if advertisement.interfaces.isEmpty { outlets.usesAllInterfaces = true }
         outlets.interfaces.formUnion(advertisement.interfaces)
@@ -60,5 +56,24 @@ extension ClusterState {
       }
     }
     return outlets
+  }
+
+  /// Returns whether a Service has any outlet.
+  func isAdvertised(_ service: Service, in configuration: ValidatedConfiguration) -> Bool {
+    announceableAddresses(of: service, in: configuration).contains { _, pool in
+      !pool.l2Advertisements(selecting: service).isEmpty
+        || !pool.bgpAdvertisements(selecting: service).isEmpty
+    }
+  }
+
+  private func announceableAddresses(of service: Service, in configuration: ValidatedConfiguration)
+    -> [(IPAddress, ConfiguredPool)]
+  {
+    let isHandled =
+      service.hasClass(loadBalancerClass) || configuration.announcesOtherClassService(service)
+    guard isHandled, !sources.areSpeakersDisabled else { return [] }
+    return service.ingressIPs.compactMap { IPAddress($0) }.compactMap { address in
+      configuration.pool(containing: address).map { (address, $0) }
+    }
   }
 }

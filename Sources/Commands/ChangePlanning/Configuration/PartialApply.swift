@@ -1,5 +1,6 @@
 import ClusterConfiguration
 import KubernetesAPI
+import MetalLBAPI
 import NetworkAddresses
 
 /// A state that a cluster can pass through while a tool applies several changes, one at a time and in any order.
@@ -19,7 +20,9 @@ struct PartialApply {
     new: ValidatedConfiguration
   ) -> [Self] {
     let changes = changes.filter { $0.object.kind != "Service" }
-    guard changes.count > 1 else { return [] }
+    guard changes.count > 1, !areIndependentPeers(changes, in: state, old: old, new: new) else {
+      return []
+    }
     let independent = independentPools(among: changes, old: old, new: new)
     let ordered = changes.filter { !independent.contains($0.object.name) }
     // All changes have been applied once without an error. Here, only the deletion of an object that another change
@@ -54,6 +57,19 @@ struct PartialApply {
     return first + statesWithoutOne(of: ordered[...], base)
   }
 
+  /// Returns whether the changes only add peers, or edit settings in which no peer can conflict with another.
+  private static func areIndependentPeers(
+    _ changes: [ConfigurationChange], in state: ClusterState, old: ValidatedConfiguration,
+    new: ValidatedConfiguration
+  ) -> Bool {
+    guard changes.allSatisfy({ $0.object.kind == "BGPPeer" && !$0.isDeletion }) else {
+      return false
+    }
+    let stored = Set((state.sources.bgpPeers ?? []).map(\.metadata.name))
+    let kept = Set(old.peers.map(\.identity)).intersection(new.peers.map(\.identity)).map(\.name)
+    return stored.subtracting(kept).isDisjoint(with: changes.map(\.object.name))
+  }
+
   /// Returns the names of the changed pools whose position in the order has no effect. If only pools change, those are
   /// the pools that replace no other, and that neither take addresses from another pool nor give it any.
   private static func independentPools(
@@ -75,6 +91,17 @@ struct PartialApply {
       open.append(entry)
     }
     return names
+  }
+}
+
+extension ConfiguredPeer {
+  /// The peer without the settings that concern only its own sessions.
+  fileprivate var identity: ConfiguredPeer {
+    var peer = withoutTimers
+    peer.password = nil
+    peer.passwordSecret = nil
+    peer.bfdProfile = nil
+    return peer
   }
 }
 

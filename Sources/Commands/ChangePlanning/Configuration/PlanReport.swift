@@ -16,8 +16,8 @@ package struct PlanReport: Sendable {
   package private(set) var unverified: [String] = []
   /// The objects of the input that cannot affect an address or a route.
   package private(set) var skipped: [String] = []
-  /// The numbers of Services whose announcement was forecast, and of partly applied states that were checked.
-  private(set) var workCounts = (services: 0, orders: 0)
+  /// The numbers of affected Services, of comparisons of all routes, and of partly applied states that were checked.
+  private(set) var workCounts = (services: 0, routes: 0, orders: 0)
 
   /// Whether the result can change once the speakers have been queried.
   package private(set) var dependsOnSpeakers = false
@@ -117,8 +117,10 @@ package struct PlanReport: Sendable {
       from: current, to: next, endpoints: state.endpoints, readiness: state.readiness)
     var changes: [NamespacedName: (AssignmentPlan.Change.Kind, String)] = [:]
     var lostPeers: Set<String> = []
-    // A Service that no advertisement selects has nothing to lose.
-    for service in services where state.outlets(of: service, in: old.configuration).summary != nil {
+    let listed = Set(plan.changes.map(\.service))
+    for service in services where !listed.contains(service.namespacedName) {
+      // A Service that no advertisement selects has nothing to lose.
+      guard state.isAdvertised(service, in: old.configuration) else { continue }
       let name = service.namespacedName
       let updated = after.changedServices[name] ?? service
       guard !after.deletedServices.contains(name), updated.effectiveType == service.effectiveType
@@ -130,7 +132,7 @@ package struct PlanReport: Sendable {
       let bgp = forecast.bgpOutcome(of: service)
       lostPeers.formUnion(bgp.lostPeers)
       let isAnnounced = layer2 != .unused || bgp.outcome != .unused
-      let isSelected = after.outlets(of: updated, in: new.configuration).summary != nil
+      let isSelected = after.isAdvertised(updated, in: new.configuration)
       switch [layer2, bgp.outcome].worst {
       case .broken(let reason): changes[name] = (.notAnnounced, reason)
       case .unverified(let reason): changes[name] = (.notVerified, reason)
@@ -149,6 +151,7 @@ package struct PlanReport: Sendable {
         )
       }
     }
+    workCounts.routes = forecast.routeChanges.count
     plan.addAnnouncementChanges(
       of: services, before: old.configuration, after: new.configuration
     ) { changes[$0.namespacedName] }

@@ -5,11 +5,19 @@ import KubernetesAPI
 import NetworkAddresses
 
 extension AnnouncementForecast {
-  /// One address that one node advertises to one peer.
+  /// The effect of the change on the routes of all Services that have the same constraints.
+  enum RouteChange {
+    /// No node would advertise the addresses of a family. The text has the reasons in parentheses, or is empty.
+    case unadvertised(AddressFamily, reasons: String)
+    /// The outcome, and the peers that would lose a route although others keep it.
+    case outcome(Outcome, lostPeers: Set<String> = [])
+  }
+
+  /// The addresses of one family that one node advertises to one peer.
   private struct Route {
     var node: String
     var peer: SessionIndex.Peer
-    var address: IPAddress
+    var family: AddressFamily
     var advertisements: [ConfiguredBGPAdvertisement]
 
     /// Returns whether a router's filters that accept `other` also accept this route. They typically check the length of
@@ -17,7 +25,7 @@ extension AnnouncementForecast {
     func passesFilters(of other: Route) -> Bool {
       other.advertisements.allSatisfy { old in
         advertisements.contains { new in
-          new.aggregationLength(for: address.family) == old.aggregationLength(for: address.family)
+          new.aggregationLength(for: family) == old.aggregationLength(for: family)
             && old.communities.allSatisfy(new.communities.contains)
             && new.communities.filter(\.restrictsRoute).allSatisfy(old.communities.contains)
             && old.extendedCommunities.allSatisfy(new.extendedCommunities.contains)
@@ -45,39 +53,57 @@ extension AnnouncementForecast {
 
   /// The routes of a Service.
   private struct Routing {
-    var addresses: [IPAddress]
+    var families: [AddressFamily]
     var routes: [Route]
-    var withholdReasons: [String: BGPWithholdReason]
+    /// The reasons why there is no route at all, in parentheses. Otherwise, it is empty.
+    var reasons: String
 
-    /// The reason why an address is not advertised, or nil if all are.
-    var obstacle: String? {
-      let address = addresses.first { address in !routes.contains { $0.address == address } }
-      guard let address else { return nil }
-      let reasons = text(of: withholdReasons.mapValues(\.descriptor))
-      return "no node would advertise \(address) to a BGP peer"
-        + (reasons.isEmpty || !routes.isEmpty ? "" : " (\(reasons))")
+    /// The first family that no node advertises.
+    var unadvertisedFamily: AddressFamily? {
+      families.first { family in !routes.contains { $0.family == family } }
     }
   }
 
   /// Returns the outcome, and the peers that would lose a route although others keep it.
   func bgpOutcome(of service: Service) -> (outcome: Outcome, lostPeers: Set<String>) {
+    let key = [before, after].map { side -> BGPConstraints? in
+      let snapshot = snapshot(of: service, in: side)
+      let eligible = try? snapshot.eligibility.get()
+      return eligible.map { BGPConstraints($0, snapshot.endpoints, side.view) }
+    }
+    let change = routeChanges[key] ?? routeChange(of: service)
+    routeChanges[key] = change
+    switch change {
+    case .outcome(let outcome, let lostPeers): return (outcome, lostPeers)
+    case .unadvertised(let family, let reasons):
+      let eligible = try? snapshot(of: service, in: after).eligibility.get()
+      let address = eligible?.addresses.first { $0.family == family }.map { "\($0)" }
+      return (.broken("no node would advertise \(address ?? "it") to a BGP peer\(reasons)"), [])
+    }
+  }
+
+  private func routeChange(of service: Service) -> RouteChange {
     let old = routing(of: service, in: before, sessions.before)
     let working = old?.routes.filter { session(of: $0) != .down } ?? []
     guard let new = routing(of: service, in: after, sessions.after) else {
-      return (working.isEmpty ? .unused : .ended, [])
+      return .outcome(working.isEmpty ? .unused : .ended)
     }
     // A temporary failure, such as a dead node, must not hide a lasting one.
-    if let obstacle = new.obstacle, obstacle != old?.obstacle { return (.broken(obstacle), []) }
-    guard old == nil || !working.isEmpty else { return (.unused, []) }
+    if let family = new.unadvertisedFamily,
+      family != old?.unadvertisedFamily || new.reasons != old?.reasons
+    {
+      return .unadvertised(family, reasons: new.reasons)
+    }
+    guard old == nil || !working.isEmpty else { return .outcome(.unused) }
     guard old != nil else {
       // An addition endangers nothing, so only a known failure counts.
-      return (failures(of: new.routes).first ?? .unused, [])
+      return .outcome(failures(of: new.routes).first ?? .unused)
     }
     var outcomes: [Outcome] = []
     var lostPeers: Set<String> = []
-    for (address, current) in working.groups(by: \.address) {
-      let next = new.routes.filter { $0.address == address }
-      guard !next.isEmpty else { return (.broken(new.obstacle ?? ""), []) }
+    for (family, current) in working.groups(by: \.family) {
+      let next = new.routes.filter { $0.family == family }
+      guard !next.isEmpty else { return .unadvertised(family, reasons: new.reasons) }
       outcomes += failures(of: next, newTo: current)
       let (currentTable, nextTable) = (RouteTable(current), RouteTable(next))
       var lost: [SessionIndex.Peer] = []
@@ -97,8 +123,9 @@ extension AnnouncementForecast {
       }
       lostPeers.formUnion(lost.map(\.name))
       // Only a router in the same network can be expected to serve the same clients.
+      let nextByNetwork = Dictionary(grouping: next, by: \.peer.network)
       for (network, peers) in lost.groups(by: \.network) {
-        let spares = next.filter { $0.peer.network == network }
+        let spares = nextByNetwork[network, default: []]
         outcomes.append(
           spares.isEmpty
             ? .unverified(
@@ -106,20 +133,18 @@ extension AnnouncementForecast {
             : outcome(ofRelyingOn: spares, insteadOf: currentTable))
       }
     }
-    return (outcomes.worst, lostPeers)
+    return .outcome(outcomes.worst, lostPeers: lostPeers)
   }
 
   private func routing(of service: Service, in side: Side, _ peers: SessionIndex.Peers) -> Routing?
   {
+    guard let eligible = try? snapshot(of: service, in: side).eligibility.get() else { return nil }
     let service = side.changedServices[service.namespacedName] ?? service
-    let usable = endpoints(of: service)
-    guard
-      let eligible = try? side.cluster.snapshot(of: service, endpoints: usable).eligibility.get()
-    else { return nil }
     let advertisements = eligible.pool.bgpAdvertisements(selecting: service)
     guard !advertisements.isEmpty else { return nil }
     let eligibility = BGPEligibility(
-      of: service, usable, in: side.cluster, side.view, peers: peers.selection)
+      of: service, endpoints(of: service), in: side.cluster, side.view, peers: peers.selection)
+    let families = eligible.addresses.groups(by: \.family).map(\.cause)
     var routes: [Route] = []
     for (node, names) in eligibility.peersByNode.sorted(by: { $0.key < $1.key }) {
       let labels = side.view.nodes[node]?.labels ?? [:]
@@ -128,13 +153,15 @@ extension AnnouncementForecast {
         let applicable = advertisements.filter {
           $0.selectsNode(labels: labels) && $0.selectsPeer(peer.name)
         }
-        routes += eligible.addresses.filter { peer.families.contains($0.family) }.map {
-          Route(node: node, peer: indexed, address: $0, advertisements: applicable)
+        routes += families.filter { peer.families.contains($0) }.map {
+          Route(node: node, peer: indexed, family: $0, advertisements: applicable)
         }
       }
     }
+    let reasons =
+      routes.isEmpty ? Self.text(of: eligibility.withholdReasons.mapValues(\.descriptor)) : ""
     return Routing(
-      addresses: eligible.addresses, routes: routes, withholdReasons: eligibility.withholdReasons)
+      families: families, routes: routes, reasons: reasons.isEmpty ? "" : " (\(reasons))")
   }
 
   private func session(of route: Route) -> SessionIndex.State? {

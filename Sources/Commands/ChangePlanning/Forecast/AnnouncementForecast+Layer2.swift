@@ -5,14 +5,39 @@ import KubernetesAPI
 import NetworkAddresses
 
 extension AnnouncementForecast {
-  /// The result of the layer 2 election for a Service.
+  /// The nodes that may announce a Service, and the reasons why the others may not.
+  struct Candidates {
+    var eligible: Set<Layer2Election.Candidate>
+    var rejections: [String: NodeRejection]
+  }
+
+  typealias CandidateCache = [PlacementConstraints: Candidates]
+
+  /// The layer 2 election for a Service. Ranking the nodes is expensive, so it is done only on demand.
   private struct Election {
     var side: Side
     var service: EligibleService
     var advertisements: [ConfiguredL2Advertisement]
-    var eligibility: Layer2Eligibility
+    var candidates: Candidates
 
-    var order: [String] { eligibility.order }
+    var order: [String] {
+      Layer2Election.order(of: service.primaryAddress, among: Array(candidates.eligible))
+    }
+
+    var leader: String? {
+      Layer2Election.leader(of: service.primaryAddress, among: Array(candidates.eligible))
+    }
+
+    func isEligible(_ node: String) -> Bool {
+      side.view.nodes[node] != nil && candidates.rejections[node] == nil
+    }
+
+    /// Returns whether the order is that of an earlier election, without the nodes that are no longer eligible.
+    func keepsRanking(of old: Election) -> Bool {
+      let keepsScores = candidates.eligible.isSubset(of: old.candidates.eligible)
+      return keepsScores && service.primaryAddress == old.service.primaryAddress
+        || order == old.order.filter(isEligible)
+    }
 
     /// The reason why no node announces the Service, or nil if one is elected.
     var obstacle: String? {
@@ -21,8 +46,8 @@ extension AnnouncementForecast {
       {
         return Layer2WithholdReason.sharedIPWithServiceSelector(leader: nil).descriptor.message
       }
-      guard order.isEmpty else { return nil }
-      let reasons = text(of: eligibility.rejections.mapValues(\.descriptor))
+      guard candidates.eligible.isEmpty else { return nil }
+      let reasons = text(of: candidates.rejections.mapValues(\.descriptor))
       return "no node would be eligible to announce it in layer 2 mode (\(reasons))"
     }
 
@@ -58,13 +83,13 @@ extension AnnouncementForecast {
 
   /// - Parameter successors: The nodes that take over, if they are already known.
   func layer2Outcome(of service: Service, successors: [String]? = nil) -> Outcome {
-    let old = election(for: service, in: before)
+    let old = election(for: service, in: before, &candidates.before)
     let owners = old.map { currentOwners(of: service, $0) } ?? []
     let hasFailed =
       old.map { old in
         old.obstacle != nil || owners.allSatisfy { old.missingInterface(on: $0) != nil }
       } ?? false
-    guard let new = election(for: service, in: after) else {
+    guard let new = election(for: service, in: after, &candidates.after) else {
       return old == nil || hasFailed ? .unused : .ended
     }
     // A temporary failure, such as a dead node, must not hide a lasting one.
@@ -76,10 +101,10 @@ extension AnnouncementForecast {
       return outcomes.allSatisfy(\.isBroken) ? outcomes.worst : .unused
     }
     let recordsOwners = new.service.recordsOwners
-    let keepsRanking = recordsOwners || new.order == old.order.filter(new.order.contains)
+    let keepsRanking = recordsOwners || new.keepsRanking(of: old)
     let keepsOwners =
       old.service.recordsOwners == recordsOwners && keepsRanking
-      && owners.allSatisfy { new.order.contains($0) || !old.order.contains($0) }
+      && owners.allSatisfy { new.isEligible($0) || !old.isEligible($0) }
     let outcomes = (successors ?? (keepsOwners ? owners : nextOwners(new))).flatMap { node in
       let isOwner = owners.contains(node)
       let keepsInterfaces = isOwner && new.selection(on: node).includes(old.selection(on: node))
@@ -91,27 +116,30 @@ extension AnnouncementForecast {
     return (outcomes + [deliveryOutcome(from: old.advertisements, to: new.advertisements)]).worst
   }
 
-  private func election(for service: Service, in side: Side) -> Election? {
-    let service = side.changedServices[service.namespacedName] ?? service
-    let snapshot = side.cluster.snapshot(of: service, endpoints: endpoints(of: service))
-    guard let eligible = try? snapshot.eligibility.get(),
-      let eligibility = try? side.cluster.layer2Policy.eligibility(of: snapshot, cluster: side.view)
-    else { return nil }
-    let advertisements = eligible.pool.l2Advertisements(selecting: service)
+  private func election(for service: Service, in side: Side, _ cache: inout CandidateCache)
+    -> Election?
+  {
+    let snapshot = snapshot(of: service, in: side)
+    guard let eligible = try? snapshot.eligibility.get() else { return nil }
+    let advertisements = eligible.pool.l2Advertisements(
+      selecting: side.changedServices[snapshot.key] ?? service)
     guard !advertisements.isEmpty else { return nil }
+    let constraints = PlacementConstraints(eligible, snapshot.endpoints, side.view)
+    let candidates = cache[constraints] ?? Candidates(constraints, in: side)
+    cache[constraints] = candidates
     return Election(
-      side: side, service: eligible, advertisements: advertisements, eligibility: eligibility)
+      side: side, service: eligible, advertisements: advertisements, candidates: candidates)
   }
 
   private func currentOwners(of service: Service, _ election: Election) -> [String] {
     let observed = model[service, endpoints(of: service)].announcers(.layer2).names
-    return observed.isEmpty ? Array(election.order.prefix(1)) : observed
+    return observed.isEmpty ? [election.leader].compactMap(\.self) : observed
   }
 
   /// Returns the nodes that can win an election. Without a speaker's view, the ranking of the nodes is unknown.
   private func nextOwners(_ election: Election) -> [String] {
     let isPredictable = after.cluster.reportedNodes != nil && !election.service.recordsOwners
-    return isPredictable ? Array(election.order.prefix(1)) : election.order
+    return isPredictable ? [election.leader].compactMap(\.self) : election.order
   }
 
   /// Returns whether the clients that reach one node's interfaces also reach those of another.
@@ -161,6 +189,15 @@ extension AnnouncementForecast {
       return .unverified("its replies would take another path")
     }
     return .safe
+  }
+}
+
+extension AnnouncementForecast.Candidates {
+  fileprivate init(_ constraints: PlacementConstraints, in side: AnnouncementForecast.Side) {
+    var rejections: [String: NodeRejection]? = [:]
+    let policy = side.cluster.layer2Policy
+    eligible = Set(policy.candidates(constraints, cluster: side.view, rejections: &rejections))
+    self.rejections = rejections ?? [:]
   }
 }
 

@@ -8,7 +8,9 @@ import MetalLBAPI
 ///
 /// The speakers' own rules choose the nodes before and after the change. What stays the same needs no evidence. Anything
 /// else must be confirmed: a new owner by its speaker and its interfaces, and a BGP route by an established session.
-struct AnnouncementForecast {
+///
+/// The nodes and routes are evaluated once for all Services that have the same constraints.
+final class AnnouncementForecast {
   /// The cluster before or after the change.
   struct Side {
     var cluster: ClusterSnapshot
@@ -37,6 +39,9 @@ struct AnnouncementForecast {
   let readiness: NodeReadiness
   let model: AnnouncementModel
   let sessions: SessionIndex
+  var candidates: (before: CandidateCache, after: CandidateCache) = ([:], [:])
+  /// The comparisons so far, keyed by the constraints before and after the change.
+  var routeChanges: [[BGPConstraints?]: RouteChange] = [:]
   private let endpoints: [NamespacedName: UsableEndpoints]
 
   /// - Parameter endpoints: The endpoints of the Services whose `externalTrafficPolicy` is `Local`.
@@ -55,6 +60,12 @@ struct AnnouncementForecast {
   /// Returns nil for a Service without endpoints, so that it is checked as if its Pods could run on any node.
   func endpoints(of service: Service) -> UsableEndpoints? {
     endpoints[service.namespacedName].flatMap { $0.hasAny ? $0 : nil }
+  }
+
+  /// Returns a Service as the speakers of one side see it.
+  func snapshot(of service: Service, in side: Side) -> ServiceSnapshot {
+    let service = side.changedServices[service.namespacedName] ?? service
+    return side.cluster.snapshot(of: service, endpoints: endpoints(of: service))
   }
 
   /// Returns whether a node that receives a Service's traffic for the first time can forward it.

@@ -70,18 +70,24 @@ struct SessionIndex {
 }
 
 extension ConfiguredPeer {
-  /// The peer without the settings that cannot keep a session from being established or from carrying traffic. A change
-  /// to any other field is treated as a new session.
-  fileprivate var sessionSettings: ConfiguredPeer {
+  /// The peer without its source, its BGP timers and its settings for graceful restart.
+  var withoutTimers: ConfiguredPeer {
     var peer = self
-    peer.nodeSelectors = []
-    peer.name = ""
     peer.source = ConfigurationObject(reference: ObjectReference())
     peer.timers.hold = nil
     peer.timers.keepalive = nil
     peer.timers.connect = nil
     peer.gracefulRestart = nil
     peer.gracefulRestartTime = .zero
+    return peer
+  }
+
+  /// The peer without the settings that cannot keep a session from being established or from carrying traffic. A change
+  /// to any other field is treated as a new session.
+  fileprivate var sessionSettings: ConfiguredPeer {
+    var peer = withoutTimers
+    peer.nodeSelectors = []
+    peer.name = ""
     peer.bfdProfile?.name = ""
     peer.bfdProfile?.source = peer.source
     peer.bfdProfile?.receiveInterval = nil

@@ -52,6 +52,8 @@ package struct DrainPlan: Sendable {
   package private(set) var rows: [Row] = []
   /// The Services that the node may or may not announce.
   package private(set) var undeterminedServices: Set<NamespacedName> = []
+  /// The number of times that the routes of all nodes were compared.
+  private(set) var routeComparisonCount = 0
 
   /// Whether all addresses of the node are known, and the effect on each of them could be predicted.
   package var isVerified: Bool {
@@ -76,6 +78,7 @@ package struct DrainPlan: Sendable {
       from: .init(cluster: cluster, view: current), to: .init(cluster: cluster, view: view),
       endpoints: endpoints, readiness: readiness)
     let model = forecast.model
+    let peers = forecast.sessions.before.selection
     // A node keeps its addresses while its speaker restarts, although no current status object shows that.
     let isRestarting = model.health[node] != .up && cluster.restartingSpeakerNodes.contains(node)
     let suspectedNodes = cluster.suspectedNodes
@@ -85,9 +88,10 @@ package struct DrainPlan: Sendable {
       let snapshot = cluster.snapshot(of: service, endpoints: endpoints[name])
       guard let eligible = try? snapshot.eligibility.get() else { continue }
       let layer2 = eligible.pool.l2Advertisements(selecting: service)
-      if isRestarting,
-        cluster.candidates(for: service, endpoints: endpoints[name], in: fullView).contains(node)
-      {
+      func candidates(with endpoints: UsableEndpoints?, in view: ClusterView) -> Set<String> {
+        cluster.candidates(for: service, endpoints: endpoints, in: view, peers: peers)
+      }
+      if isRestarting, candidates(with: endpoints[name], in: fullView).contains(node) {
         undeterminedServices.insert(name)
       }
       func announcers(_ announcementProtocol: AnnouncementProtocol) -> [String] {
@@ -107,8 +111,8 @@ package struct DrainPlan: Sendable {
             case .layer2: forecast.layer2Outcome(of: service, successors: nextNodes)
             case .bgp: forecast.bgpOutcome(of: service).outcome
             }
-        } else if cluster.candidates(for: service, endpoints: endpoints[name], in: view).isEmpty {
-          row.followsPod = !cluster.candidates(for: service, endpoints: nil, in: view).isEmpty
+        } else if candidates(with: endpoints[name], in: view).isEmpty {
+          row.followsPod = !candidates(with: nil, in: view).isEmpty
         }
         rows.append(row)
       }
@@ -145,11 +149,12 @@ package struct DrainPlan: Sendable {
       if next.isEmpty,
         eligible.sharingRanks != nil || bgp.contains(where: { $0.maxNextHops != nil })
       {
-        next = Set(BGPEligibility(of: service, endpoints[name], in: cluster, view).peersByNode.keys)
-          .subtracting(suspectedNodes)
+        let standby = BGPEligibility(of: service, endpoints[name], in: cluster, view, peers: peers)
+        next = Set(standby.peersByNode.keys).subtracting(suspectedNodes)
       }
       addRow(eligible.addresses, .bgp, nextNodes: next.sorted())
     }
+    routeComparisonCount = forecast.routeChanges.count
   }
 
   /// Whether the drain leaves an address without a working node, temporarily or permanently.

@@ -104,9 +104,12 @@ extension ClusterSnapshot {
     for service: Service, endpoints: UsableEndpoints?, in view: ClusterView,
     peers: PeerSelection? = nil
   ) -> Set<String> {
-    let layer2 = (try? eligibility(of: service, endpoints: endpoints, in: view))?.order ?? []
-    guard !view.members.isSubset(of: layer2) else { return Set(layer2) }
-    return Set(layer2).union(
+    let snapshot = self.snapshot(of: service, endpoints: endpoints)
+    guard let eligible = try? snapshot.eligibility.get() else { return [] }
+    let constraints = PlacementConstraints(eligible, snapshot.endpoints, view)
+    let layer2 = Set(layer2Policy.candidates(constraints, cluster: view).map(\.node))
+    guard !view.members.isSubset(of: layer2) else { return layer2 }
+    return layer2.union(
       BGPEligibility(of: service, endpoints, in: self, view, peers: peers).peersByNode.keys)
   }
 }

@@ -1,36 +1,19 @@
 package import ClusterConfiguration
-import KubernetesAPI
 
-/// The BGP peers that select each node. A large cluster has peers for each rack or node, so the nodes are looked up by
-/// label instead of being compared with every peer.
+/// The BGP peers that select each node.
 package struct PeerSelection: Sendable {
   private let peers: [ConfiguredPeer]
   private var indicesByNode: [String: [Int]] = [:]
-  /// The number of times that a peer's selectors were compared with a node.
-  private(set) var comparisonCount = 0
 
   /// - Parameter nodes: The labels of each node, keyed by node name.
   package init(_ peers: [ConfiguredPeer], nodes: [String: [String: String]]) {
     self.peers = peers
-    var nodesByLabel: [String: [String: [String]]] = [:]
-    for (node, labels) in nodes where !peers.isEmpty {
-      for (key, value) in labels {
-        nodesByLabel[key, default: [:]][value, default: []].append(node)
-      }
-    }
-    let allNodes = Array(nodes.keys)
-    func candidates(for selector: LabelSelector) -> [String] {
-      let matches = (selector.matchLabels ?? [:]).map { nodesByLabel[$0.key]?[$0.value] ?? [] }
-      let lists = (selector.matchExpressions ?? []).filter { $0.operator == .in }.map { term in
-        (term.values ?? []).flatMap { nodesByLabel[term.key]?[$0] ?? [] }
-      }
-      return (matches + lists).min { $0.count < $1.count } ?? allNodes
-    }
+    let nodes = Array(nodes)
+    var selection = NodeSelection(nodes: nodes.map(\.value))
     for (index, peer) in peers.enumerated() {
-      let names = peer.nodeSelectors.isEmpty ? allNodes : peer.nodeSelectors.flatMap(candidates)
-      comparisonCount += names.count
-      for node in Set(names) where peer.selectsNode(labels: nodes[node] ?? [:]) {
-        indicesByNode[node, default: []].append(index)
+      for node in selection.nodeIndices(matching: peer.nodeSelectors)
+      where peer.selectsNode(labels: nodes[node].value) {
+        indicesByNode[nodes[node].key, default: []].append(index)
       }
     }
   }

@@ -117,12 +117,17 @@ package struct SessionReport: Sendable {
     if sessions.isEmpty, emptyReason == nil { emptyReason = .notSelected }
   }
 
-  /// The nodes that a peer's node selectors exclude, each paired with that peer.
-  package var unselectedNodes: [(node: String, peer: String)] {
-    speakerNodes.flatMap { node in
-      let selected = Set(selection[node].map(\.name))
-      return peerNames.filter { !selected.contains($0) && [nil, node, $0].contains(filterName) }
-        .map { (node, $0) }
+  /// The nodes that each peer's node selectors exclude. Peers that select all nodes are omitted.
+  package var unselectedNodes: [(peer: String, nodes: [String])] {
+    var selected: [String: Set<Int>] = [:]
+    for (index, node) in speakerNodes.enumerated() {
+      for peer in selection[node] { selected[peer.name, default: []].insert(index) }
+    }
+    return peerNames.compactMap { peer in
+      var nodes = speakerNodes
+      for index in selected[peer, default: []].sorted(by: >) { nodes.remove(at: index) }
+      if let filterName, filterName != peer { nodes.removeAll { $0 != filterName } }
+      return nodes.isEmpty ? nil : (peer, nodes)
     }
   }
 

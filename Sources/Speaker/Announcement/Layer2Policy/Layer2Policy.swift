@@ -82,7 +82,7 @@ package struct Layer2Policy: Sendable, Hashable {
   }
 
   /// Returns the nodes that may announce the Service, without recording rejection reasons.
-  func candidates(_ constraints: PlacementConstraints, cluster: ClusterView)
+  package func candidates(_ constraints: PlacementConstraints, cluster: ClusterView)
     -> [Layer2Election.Candidate]
   {
     var rejections: [String: NodeRejection]?
@@ -92,7 +92,7 @@ package struct Layer2Policy: Sendable, Hashable {
   /// Returns the nodes that may announce the Service, with their scores.
   ///
   /// - Parameter rejections: If not nil, receives the reason for each node that is not a candidate.
-  func candidates(
+  package func candidates(
     _ constraints: PlacementConstraints, cluster: ClusterView,
     rejections: inout [String: NodeRejection]?
   ) -> [Layer2Election.Candidate] {

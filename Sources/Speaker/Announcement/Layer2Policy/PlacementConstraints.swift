@@ -3,7 +3,7 @@ import NetworkAddresses
 
 /// The properties of a Service that determine which nodes may announce it on layer 2. Services with equal constraints
 /// share one set of candidates.
-struct PlacementConstraints: Hashable {
+package struct PlacementConstraints: Hashable {
   let pool: String
   let families: Set<AddressFamily>
   /// The nodes that host an endpoint, or nil unless `externalTrafficPolicy` is `Local`.
@@ -19,7 +19,7 @@ struct PlacementConstraints: Hashable {
   let network: ClusterView.Network
   let traffic: Set<TrafficClass>
 
-  init(_ service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView) {
+  package init(_ service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView) {
     pool = service.pool.name
     families = Set(service.electionAddresses.map(\.family))
     endpointNodes = service.info.hasLocalTrafficPolicy ? endpoints.nodes : nil
@@ -38,7 +38,7 @@ struct PlacementConstraints: Hashable {
   }
 
   /// Hashes the constraints except for the advertisements, which are expensive to hash.
-  func hash(into hasher: inout Hasher) {
+  package func hash(into hasher: inout Hasher) {
     hasher.combine(pool)
     hasher.combine(families.count)
     hasher.combine(endpointNodes)
