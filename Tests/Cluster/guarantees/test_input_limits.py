@@ -1,35 +1,34 @@
-"""Exceeds the limits on the input of commands and of the components, which must not exhaust their memory or CPU time."""
+"""Exceeds the limits on files, API responses and HTTP requests, which must not exhaust memory or CPU time.
 
+`test_network_limits.py` covers the other rows of the guide's table.
+"""
+
+import collections
 import contextlib
 import http.client
 import http.server
 import itertools
 import json
+import resource
 import select
-import shutil
 import socket
 import ssl
-import struct
 import threading
+import zlib
 
 import pytest
 
 from harness import NAMESPACE
-from harness.api import LOAD_BALANCER_SPEC, metallb_object, new_object
+from harness.api import metallb_object
 from harness.commands import attempt
 from harness.control_plane import free_ports
-from harness.speakers import SpeakerNetwork, component_environment, create_configuration, node_address
+from harness.limits import caps
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.ci
 
 MIB = 1 << 20
 POOL = json.dumps(metallb_object("AddressPool", "office", protocol="layer2", addresses=["192.0.2.0/28"]))
-
-
-def caps(mebibytes=384):
-    """Returns a prefix for a command whose processes crash if they use more memory, or more than a minute of CPU time."""
-    return ["prlimit", f"--data={mebibytes * MIB}", "--cpu=60"]
 
 
 def capped(command, directory, **options):
@@ -84,15 +83,16 @@ def test_yaml_that_would_expand_without_bounds_is_rejected(tmp_path, name):
 
 @contextlib.contextmanager
 def api_server(directory, chunks, user=None):
-    """Responds with the chunks, or with those that a function returns for the path. Writes `kubeconfig` for this server."""
+    """Responds with the chunks, or with those that a function returns for the request. Writes `kubeconfig` for this server."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             self.send_response(200)
             self.send_header("Content-Type", "application/json")
+            body = chunks(self) if callable(chunks) else chunks
             self.end_headers()
             with contextlib.suppress(ConnectionError):
-                self.wfile.writelines(chunks(self.path) if callable(chunks) else chunks)
+                self.wfile.writelines(body)
 
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, args=[0.02]).start()
@@ -147,14 +147,37 @@ def test_the_servers_of_the_controller_limit_requests_and_connections(isolation,
     assert wait_until(lambda: admission_status(8 * MIB), "the webhook responds", tolerating=OSError) == 400
     assert admission_status(8 * MIB + 1) == 413
     assert [admission_status(16 * MIB + excess, "/convert") for excess in (0, 1)] == [400, 413]
-    for port, limit in ((webhook_port, 500), (metrics_port, 32)):
+    with contextlib.ExitStack() as stack:
+        # Twelve conversion requests fill the memory for requests, and none of them is ever completed.
+        head = f"POST /convert HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: {16 * MIB}\r\n\r\n"
+        clients = [socket.create_connection(("127.0.0.1", webhook_port)) for _ in range(13)]
+        clients = [stack.enter_context(context.wrap_socket(client, server_hostname="127.0.0.1")) for client in clients]
+        for client in clients:
+            with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
+                client.sendall(head.encode().ljust(16 * MIB))
+        statuses = [client.recv(12)[9:] for client in clients]
+        assert sorted(statuses) == [b"408"] * 12 + [b"503"]
+    resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+    for port, hosts, limit in (webhook_port, 1, 500), (webhook_port, 4, 1000), (metrics_port, 1, 32), (metrics_port, 8, 128):
         with contextlib.ExitStack() as stack:
             closed = select.poll()
-            for _ in range(limit + 100):
-                closed.register(stack.enter_context(socket.create_connection(("127.0.0.1", port))), select.POLLRDHUP)
+            for number in range(limit + 100):
+                client = socket.create_connection(("127.0.0.1", port), source_address=(f"127.0.0.{number % hosts + 1}", 0))
+                closed.register(stack.enter_context(client), select.POLLRDHUP)
             # Idle connections are closed only after a minute.
             wait_until(lambda: len(closed.poll(0)) >= 100, "the excess connections are closed", 30)
     assert admission_status(0) == 400
+
+
+@contextlib.contextmanager
+def webhook_server(control_plane, respond):
+    """Runs the webhook server under the caps, against a mock API server."""
+    directory = control_plane.directory / "mock"
+    directory.mkdir()
+    with api_server(directory, respond):
+        options = f"--namespace={NAMESPACE} --webhook-mode=onlywebhook --disable-cert-rotation --cert-dir=. --port=0"
+        command = [*caps(), "metallb", "controller", *options.split()]
+        yield control_plane.start("controller", command, {"KUBECONFIG": directory / "kubeconfig"})
 
 
 @pytest.mark.release
@@ -162,7 +185,8 @@ def test_the_servers_of_the_controller_limit_requests_and_connections(isolation,
 def test_a_watch_restarts_after_an_event_above_16_mib(isolation, control_plane, excess):
     versions = []
 
-    def respond(path):
+    def respond(request):
+        path = request.path
         if "watch=" not in path:
             return [b'{"metadata": {"resourceVersion": "1"}, "items": []}']
         if "/bfdprofiles" not in path:
@@ -171,84 +195,26 @@ def test_a_watch_restarts_after_an_event_above_16_mib(isolation, control_plane, 
         event = {"type": "BOOKMARK", "object": {"metadata": {"resourceVersion": "2"}}}
         return [json.dumps(event).encode().ljust(16 * MIB + excess), b"\n"]
 
-    directory = control_plane.directory / "mock"
-    directory.mkdir()
-    with api_server(directory, respond):
-        options = f"--namespace={NAMESPACE} --webhook-mode=onlywebhook --disable-cert-rotation --cert-dir=. --port=0"
-        command = [*caps(), "metallb", "controller", *options.split()]
-        controller = control_plane.start("controller", command, {"KUBECONFIG": directory / "kubeconfig"})
+    with webhook_server(control_plane, respond) as controller:
         wait_until(lambda: controller.require_running() or len(versions) > 1, "the watch restarts")
     assert versions[1] == ("1" if excess else "2")
 
 
-@pytest.fixture
-def network(control_plane):
-    """A network with one node, whose speaker runs under the caps."""
-    create_configuration(control_plane)
-    network = SpeakerNetwork(control_plane)
-    network.create_nodes([1])
-    speaker = network.start_speaker(shutil.which("metallb"), 1, wrapper=caps())
-    yield network
-    speaker.require_running()
-
-
 @pytest.mark.release
-@pytest.mark.control_plane(lan="198.51.100.1/24")
-def test_a_speaker_limits_gossip_over_tcp(network):
-    def closed_count(sizes, sent, expected):
-        """Starts an encrypted message of each size, and returns the number of closed connections once it is high enough."""
-        with contextlib.ExitStack() as stack:
-            closed = select.poll()
-            for size in sizes:
-                connection = stack.enter_context(socket.create_connection((node_address(1), 7946)))
-                closed.register(connection, select.POLLRDHUP)
-                with contextlib.suppress(ConnectionError):
-                    connection.sendall(struct.pack(">BI", 10, size - 5).ljust(sent, b"x"))
-            wait_until(lambda: len(closed.poll(0)) >= expected, "the speaker closes a connection")
-            return len(closed.poll(0))
+def test_a_list_above_64_mib_is_read_again_without_compression(isolation, control_plane):
+    compressor = zlib.compressobj(1, wbits=31)
+    bomb = [compressor.compress(b" " * MIB) for _ in range(512)] + [compressor.flush()]
+    encodings = collections.defaultdict(list)
 
-    wait_until(lambda: socket.create_connection((node_address(1), 7946)).close() or True, "gossip starts", tolerating=OSError)
-    # Without the limits, all connections would time out, starting with the first.
-    assert closed_count([4 * MIB, 4 * MIB, 4 * MIB + 1], sent=5, expected=1) == 1
-    assert closed_count([4 * MIB] * 5, sent=4 * MIB - 1, expected=1) < 5
+    def respond(request):
+        if "watch=" in request.path:
+            return []
+        is_compressed = "gzip" in request.headers.get("Accept-Encoding", "")
+        encodings[request.path].append(is_compressed)
+        if not is_compressed:
+            return [b'{"metadata": {"resourceVersion": "1"}, "items": []}']
+        request.send_header("Content-Encoding", "gzip")
+        return bomb
 
-
-@pytest.mark.release
-@pytest.mark.control_plane(lan="198.51.100.1/24")
-def test_a_floating_ip_response_above_16_kib_fails(network, control_plane):
-    sizes = [16 * 1024 + 1]
-
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_POST(self):
-            self.rfile.read(int(self.headers["Content-Length"]))
-            body = b" " * sizes[-1]
-            self.send_response(200)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-    def states():
-        status = api.get("L2Advertisement", "pool").get("status", {})
-        return [(entry["state"], "message" in entry) for entry in status.get("extensions", {}).get("floatingIPs", [])]
-
-    api, directory = control_plane.api, control_plane.directory
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(directory / "tls.crt", directory / "tls.key")
-    server = control_plane.enter_context(http.server.ThreadingHTTPServer((control_plane.address, 0), Handler))
-    server.socket = context.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, args=[0.02]).start()
-    control_plane.callback(server.shutdown)
-    url = f"https://{control_plane.address}:{server.server_port}/"
-    data = {"url": url, "ca.crt": (directory / "ca.crt").read_text()}
-    api.apply(
-        new_object("v1", "Secret", "hook", NAMESPACE, type="metallb.io/floating-ip-hook", stringData=data),
-        metallb_object("L2Advertisement", "pool", extensions={"floatingIPHook": {"url": url, "secretName": "hook"}}),
-        new_object("v1", "Service", "web", spec=LOAD_BALANCER_SPEC),
-    )
-    control_plane.create_endpoint("web", "10.64.0.1", "n1")
-    network.add_host("n2", node_address(2))
-    environment = component_environment("controller", node_address(2), False)
-    network.start(shutil.which("metallb"), "controller", 2, ["--webhook-mode=disabled"], environment, caps())
-    wait_until(lambda: states() == [("Calling", True)], "the call fails")
-    sizes.append(16 * 1024)
-    wait_until(lambda: states() == [("Accepted", False)], "the call is accepted")
+    with webhook_server(control_plane, respond) as controller:
+        wait_until(lambda: controller.require_running() or [True, False] in encodings.values(), "the list is read again")

@@ -16,6 +16,11 @@ _CGROUPS = pathlib.Path("/sys/fs/cgroup")
 _IS_V2 = (_CGROUPS / "cgroup.controllers").exists()
 
 
+def caps(mebibytes: int = 384) -> list[str]:
+    """Returns a prefix for a command whose processes crash if they use more memory, or more than a minute of CPU time."""
+    return ["prlimit", f"--data={mebibytes << 20}", "--cpu=60"]
+
+
 def _disk_of(path):
     """Returns MAJOR:MINOR of the whole disk that holds a file."""
     number = os.stat(path).st_dev
