@@ -112,7 +112,7 @@ struct SpeakerCommand: AsyncParsableCommand {
       == .markNotReady
     options.usesServiceProbes = state(of: ExtensionVariable.serviceProbes) != .disabled
     options.hasICMPReplies = state(of: ExtensionVariable.icmpReplies) == .enabled
-    options.hasConnectionHandover = state(of: ExtensionVariable.connectionHandover) == .enabled
+    options.hasConnectionHandover = state(of: ExtensionVariable.connectionHandover) != .disabled
     options.hasReturnPaths = state(of: ExtensionVariable.returnPaths) == .enabled
     options.drainOn = DrainTrigger.parse(environment(ExtensionVariable.drainOn))
     options.returnPaths = try returnPathSettings()

@@ -114,7 +114,8 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     let usesNftables =
       options.hasICMPReplies || options.hasConnectionHandover || options.hasReturnPaths
     let dataPlane = DataPlaneDetector(
-      manager: manager, node: options.nodeName, informers: informers, keepsPolling: usesNftables)
+      manager: manager, node: options.nodeName, informers: informers,
+      keepsPolling: options.hasICMPReplies || options.hasReturnPaths)
     let nftables = NftablesSupport(
       node: options.nodeName, informers: informers, dataPlane: dataPlane, recorder: recorder,
       logger: logger)
@@ -156,7 +157,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       manager: manager, options: options, core: core, informers: informers,
       configurationCheck: .init(
         layer2: layer2, bgp: bgp, returnPaths: returnPaths,
-        otherWarnings: { [hostRules?.warning, handover?.warning].compactMap(\.self) },
+        otherWarnings: { [hostRules?.warning].compactMap(\.self) },
         stateWriter: stateWriter), recorder: recorder, metrics: metrics)
     let coreReconciler = CoreReconciler(
       manager: manager, core: core, informers: informers, gossip: gossip, layer2: layer2, bgp: bgp,

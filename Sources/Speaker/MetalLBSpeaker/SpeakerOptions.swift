@@ -49,9 +49,9 @@ package struct SpeakerOptions: Sendable, Hashable {
   /// `METALLB_RETURN_PATH_FIRST_MARK_BIT`, `METALLB_RETURN_PATH_FIRST_TABLE` and
   /// `METALLB_RETURN_PATH_FIRST_RULE_PRIORITY`.
   package var returnPaths = ReturnPathSettings()
-  /// `METALLB_CONNECTION_HANDOVER=Enabled`: if a packet belongs to a connection on another node, forward the packet
-  /// to that node. Requires NET_ADMIN.
-  package var hasConnectionHandover = false
+  /// Unless `METALLB_CONNECTION_HANDOVER=Disabled`: forward the packets of connections on other nodes to those nodes,
+  /// and keep new connections away from the Pods of failed nodes. Has no effect without NET_ADMIN.
+  package var hasConnectionHandover = true
   /// `METALLB_DRAIN_ON`: the states in which this node transfers its traffic to other nodes.
   package var drainOn: Set<DrainTrigger> = []
   /// The settings for the `frr` and `frr-k8s` backends.

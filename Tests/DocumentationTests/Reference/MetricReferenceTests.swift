@@ -89,13 +89,13 @@ import Testing
     ),
     (
       "Connection handover",
-      "Each speaker exports these metrics if connection handover is enabled.",
+      "Each speaker exports these metrics unless `connections` is `Reset`.",
       [
         counter("handover_forwarded_packets_total"),
         gauge(
           "handover_connections",
           note:
-            "The value is updated every 2 seconds while the node holds connections to an address that it no longer announces, and every 15 seconds otherwise. The intervals are longer if the conntrack table is very large."
+            "The value is updated 2 seconds after the node has stopped announcing an address, and then at growing intervals of up to 5 minutes."
         ),
       ]
     ),

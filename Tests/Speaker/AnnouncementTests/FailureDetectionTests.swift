@@ -41,6 +41,23 @@ import Testing
     #expect(detection?.rejoinsFast == true)
     send(.handoverStatus(nil))
     #expect(detection?.rejoinsFast == false)
+
+    var unverified = Self.status("192.168.1.1")
+    unverified.unverifiedLinks = Set(unverified.allLinks)
+    send(.handoverStatus(unverified))
+    #expect(detection?.rejoinsFast == false)
+  }
+
+  @Test(arguments: [false, true])
+  mutating func `A speaker that stops without the deletion of its Pod withdraws its status`(
+    isPodDeleted: Bool
+  ) {
+    send(.nodes([.ready("a"), .ready("b")]))
+    send(.start)
+    send(.handoverStatus(Self.status("192.168.1.1")))
+    send(.workload(SpeakerWorkload(isPodDeleted: isPodDeleted, isPodOutdated: false)))
+    let status = SpeakerMetadata(decoding: speaker.encodedMetadata)?.handover
+    #expect(status == (isPodDeleted ? Self.status("192.168.1.1") : nil))
   }
 
   /// `eth0` and `eth1` are on the network of the Node's address, and `eth2` is on another network.

@@ -56,11 +56,14 @@ import Testing
   }
 
   @Test(arguments: 1...5)
-  func `A packet visits its origin and then every other member in order`(origin: Int) {
+  func `A packet visits every other member in order, and returns to an origin that is a member`(
+    origin: Int
+  ) {
     let members = [1, 2, 4, 5]
+    let nodes = [origin] + members.filter { $0 != origin } + members.filter { $0 == origin }
     #expect(
       tracePacket(from: origin, in: chain(members.reversed()))
-        == PacketPath(nodes: [origin] + members.filter { $0 != origin }, finalAction: .accept))
+        == PacketPath(nodes: nodes, finalAction: .accept))
   }
 
   @Test func `Nodes whose addresses yield the same tag are all visited`() {
@@ -69,7 +72,7 @@ import Testing
     for origin in members + [4 * count - 1] {
       #expect(
         tracePacket(from: origin, in: chain(members)).nodes == [origin]
-          + members.filter { $0 != origin })
+          + members.filter { $0 != origin } + members.filter { $0 == origin })
     }
   }
 
@@ -109,11 +112,11 @@ import Testing
     #expect(tracePacket(from: 3, tag: HandoverPolicy.noResetTag, in: chain).finalAction == .drop)
   }
 
-  @Test func `A packet whose client sets a tag as its TTL visits no node twice`() {
+  @Test func `A packet whose client sets a tag as its TTL is forwarded by no node twice`() {
     let chain = chain([1, 2, 3, 4])
     for tag in Array(HandoverPolicy.tags) + [HandoverPolicy.noResetTag] {
       for origin in 1...4 {
-        let nodes = tracePacket(from: origin, tag: tag, in: chain).nodes
+        let nodes = Array(tracePacket(from: origin, tag: tag, in: chain).nodes.dropLast())
         #expect(nodes == Set(nodes).sorted())
       }
     }
@@ -121,7 +124,7 @@ import Testing
 
   /// A node may consider any node to be alive, silent or not in the chain. The test tries every such view at each hop.
   @Test(arguments: 1...4)
-  func `If the nodes disagree, only the origin of a packet that skipped a node is visited twice`(
+  func `If the nodes disagree, only the origin of a packet that skipped a node forwards it twice`(
     origin: Int
   ) {
     let hosts = Array(1...4)
@@ -136,6 +139,8 @@ import Testing
       for action in Set(policies[path[path.count - 1] - 1].map { self.action(of: $0, for: tag) }) {
         guard case .forward(let address, let newTag) = action else { continue }
         let (next, tag) = (Int(address.number & 0xff), newTag ?? tag ?? tags.first)
+        // The packet has been through the chain, and the next node does not forward it.
+        if tag == HandoverPolicy.expiredTags.upperBound { continue }
         guard !path.dropFirst(tag == HandoverPolicy.noResetTag ? 1 : 0).contains(next) else {
           Issue.record("\(path) returns to \(next)")
           continue

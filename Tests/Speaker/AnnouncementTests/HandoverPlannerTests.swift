@@ -89,19 +89,30 @@ import Testing
 
   // MARK: Gossip
 
-  @Test func `The status round-trips even if the metadata has many interfaces`() throws {
+  @Test func `The status round-trips, but never displaces an interface`() throws {
     var metadata = SpeakerMetadata()
     var status = HandoverStatus(
       links: links("10.0.0.1", "fd00::1"), addresses: AddressBitmap([address]))
-    status.unverifiedLinks = Set(links("fd00::1"))
+    status.unverifiedLinks = Set(status.allLinks)
+    status.failedLinks = Set(links("fd00::1"))
     metadata.handover = status
     #expect(SpeakerMetadata(decoding: metadata.encoded) == metadata)
     #expect(SpeakerMetadata(decoding: metadata.encoded.dropLast()) == nil)
     for count in 1...80 {
       metadata.interfaces.append(.init(name: "eth\(count)", families: [.ipv4]))
       #expect(metadata.encoded.count <= SpeakerMetadata.maximumSize)
-      #expect(SpeakerMetadata(decoding: metadata.encoded)?.handover == status)
+      let decoded = try #require(SpeakerMetadata(decoding: metadata.encoded))
+      let plain = SpeakerMetadata(interfaces: metadata.interfaces).encoded
+      #expect(decoded.interfaces == SpeakerMetadata(decoding: plain)?.interfaces)
+      #expect(decoded.handover == (count <= 18 ? status : nil))
     }
+  }
+
+  @Test func `A status without the failed links is accepted`() {
+    let status: [UInt8] = [1, 4, 10, 0, 0, 1, 24, 0, 0, 1]
+    let metadata = SpeakerMetadata(decoding: Array("MLB".utf8) + [2, 3, 10] + status)
+    #expect(metadata?.handover?.unverifiedLinks == Set(links("10.0.0.1")))
+    #expect(metadata?.handover?.failedLinks == [])
   }
 
   @Test func `The bitmap is exact within a block of addresses`() throws {
@@ -155,6 +166,27 @@ import Testing
     #expect(chain(departed, after: 4013).nodes == ["b"] && peers.all.isEmpty)
   }
 
+  enum Shutdown: CaseIterable {
+    case reportedByKubelet, reportedBySpeaker, afterEviction
+  }
+
+  @Test(arguments: Shutdown.allCases)
+  func `An orderly shutdown ends the wait for a node's connections`(shutdown: Shutdown) {
+    var peers = HandoverPeers()
+    peers.update(["a": node(status("10.0.0.2"))], now: start)
+    #expect(!peers.hasPendingTimeout)
+    var stopped = node(shutdown == .reportedBySpeaker ? nil : status("10.0.0.2"), .speakerDown)
+    stopped.isShuttingDown = shutdown == .reportedByKubelet
+    if shutdown != .reportedByKubelet { stopped.metadata?.flags = [.leaving] }
+    peers.update(["a": stopped], now: start)
+    #expect(peers.all["a"]?.isSilent == (shutdown != .afterEviction) && peers.hasPendingTimeout)
+    if shutdown == .afterEviction { stopped.gossip = .dead }
+    peers.update(["a": stopped], now: start + HandoverPeers.departureTimeout)
+    #expect(peers.all.isEmpty)
+    peers.update(["a": stopped], now: start + HandoverPeers.recoveryTime)
+    #expect(!peers.hasPendingTimeout)
+  }
+
   @Test func `A new speaker waits for the status of the other nodes, but not forever`() {
     var peers = HandoverPeers(awaiting: ["a", "b"])
     peers.update(["a": node(HandoverStatus()), "b": node(nil)], now: start)
@@ -191,6 +223,30 @@ import Testing
     #expect(action(status("10.0.0.2")) == IPAddress("10.0.0.2").map { .forward(to: $0) })
     #expect(action(status("10.0.0.2", holdsAddress: false)) == nil)
     #expect(action(status("10.0.1.2")) == nil)
+  }
+
+  @Test func `Neither end of a failed probe takes part, but a link that is not verified yet does`()
+  {
+    func result(unverified: Int, hasFailed: Bool) -> (chain: [String], forwards: Bool) {
+      var statuses = ["node2": status("10.0.0.2"), "node3": status("10.0.0.3")]
+      statuses["node4"] = status("10.0.0.4")
+      let link = Set(links("10.0.0.\(unverified)"))
+      statuses["node\(unverified)"]?.unverifiedLinks = link
+      statuses["node\(unverified)"]?.failedLinks = hasFailed ? link : []
+      var peers = HandoverPeers()
+      peers.update(statuses.mapValues { node($0) }, now: start)
+      let planner = HandoverPlanner(
+        localNode: "node1", localLinks: links("10.0.0.1"), failedLinks: hasFailed ? link : [],
+        held: AddressBitmap([address]), peers: peers)
+      let forwards = !planner.policies(for: [address]).isEmpty
+      #expect(planner.unusableLinks.isEmpty == forwards)
+      return (planner.chain(for: address).nodes, forwards)
+    }
+    #expect(
+      result(unverified: 2, hasFailed: false) == (["node1", "node2", "node3", "node4"], true))
+    #expect(result(unverified: 1, hasFailed: true) == (["node2", "node3"], false))
+    #expect(result(unverified: 2, hasFailed: true) == (["node3", "node4"], false))
+    #expect(result(unverified: 3, hasFailed: true) == (["node1", "node4"], true))
   }
 
   @Test func `After an outage, a node assumes that others have taken over its addresses`() {
@@ -255,7 +311,8 @@ import Testing
         == .notCovered(reason: .unverifiedPath))
   }
 
-  @Test func `A node probes the next node that has a speaker`() throws {
+  @Test func `A node probes the next node that has a speaker, from the address of no node`() throws
+  {
     var peers = HandoverPeers()
     var nodes = ["a": node(status("10.0.0.1")), "c": node(status("10.0.0.3"))]
     let higher = try #require(IPAddress("203.0.113.1"))
@@ -265,7 +322,9 @@ import Testing
       let probes = HandoverPlanner(
         localNode: "b", localLinks: links("10.0.0.2"), held: AddressBitmap([]), peers: peers
       ).probes(for: ports)
-      #expect(probes.received == [links("10.0.0.2")[0]: address])
+      #expect(probes.destinations == [links("10.0.0.2")[0]: address])
+      #expect(probes.senders.values.first == (probes.sent.isEmpty ? nil : "a"))
+      #expect(probes.sent.allSatisfy { Array($0.packet[12..<16]) == [192, 0, 0, 8] })
       return probes.sent.map { "\($0.nextHop)" }
     }
     #expect(nextHops() == ["10.0.0.3"])
@@ -275,29 +334,17 @@ import Testing
     #expect(nextHops() == [])
   }
 
-  @Test func `A link is verified only while its probe counter grows`() {
-    var probed = ProbedLinks()
-    let link = links("10.0.0.1")[0]
-    // The first value was inherited from the previous speaker, and the second follows a reset.
-    for count: UInt64 in [7, 0] { probed.record([link: count], now: start) }
-    #expect(probed.all(now: start).isEmpty)
-    probed.record([link: 1], now: start)
-    probed.record([link: 1], now: start + .seconds(10))
-    #expect(probed.all(now: start + .seconds(10)) == [link])
-    #expect(probed.all(now: start + ProbedLinks.lifetime).isEmpty)
-  }
-
   @Test func `A node with only terminating Pods is drained if another node can take over`() throws {
     let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
     func remaining(
       _ cluster: ClusterView, selectedNode: String? = nil, ready: [String] = ["node2"],
-      isLocal: Bool = true,
-      sharing: [ServiceInfo] = []
+      isLocal: Bool = true, hasUDP: Bool = false
     ) throws -> Set<String> {
       var service = try snapshot(selectedNode: selectedNode, ready: ready, terminating: ["node1"]) {
         $0.hasLocalTrafficPolicy = isLocal
+        $0.hasOnlyTCPPorts = !hasUDP
       }
-      service.drainTerminatingEndpoints(cluster: cluster) { _ in sharing }
+      service.drainTerminatingEndpoints(cluster: cluster)
       return service.endpoints.nodes
     }
     let (flat, both) = (cluster(own, other), Set(["node1", "node2"]))
@@ -311,10 +358,7 @@ import Testing
     #expect(try remaining(excluded) == both)
     #expect(try remaining(cluster(nil, nil)) == both)
     #expect(try remaining(cluster(own, status("10.0.1.2"))) == both)
-    var udp = ServiceInfo.web
-    udp.hasOnlyTCPPorts = false
-    #expect(try remaining(flat, sharing: [.web]) == ["node2"])
-    #expect(try remaining(flat, sharing: [.web, udp]) == both)
+    #expect(try remaining(flat, hasUDP: true) == ["node2"])
   }
 
   /// Returns a drained `Local` Service whose Pod is terminating on one node and ready on another.
@@ -327,7 +371,7 @@ import Testing
     var service = try snapshot(bgp: [advertisement], ready: [new], terminating: [old]) {
       $0.hasLocalTrafficPolicy = true
     }
-    service.drainTerminatingEndpoints(cluster: cluster) { _ in [] }
+    service.drainTerminatingEndpoints(cluster: cluster)
     return service
   }
 
@@ -383,7 +427,7 @@ import Testing
     var service = try snapshot(
       bgp: [advertisement], ready: Array(names.dropFirst()), terminating: ["node1"]
     ) { $0.hasLocalTrafficPolicy = true }
-    service.drainTerminatingEndpoints(cluster: large) { _ in [] }
+    service.drainTerminatingEndpoints(cluster: large)
     #expect(service.endpoints.nodes.contains("node1") == (maxNextHops == nil))
   }
 }

@@ -171,9 +171,7 @@ final class HandoverNetwork {
   }
 
   func sendProbe(from sender: Int, to receiver: Int) async throws {
-    let probe = HandoverProbe(
-      from: try link(of: sender).address, via: try link(of: receiver).address, to: serviceAddress,
-      port: 80)
+    let probe = HandoverProbe(via: try link(of: receiver).address, to: serviceAddress, port: 80)
     try await NetworkThread.run(name: "probe", in: self[sender].networkNamespace) { probe.send() }
   }
 

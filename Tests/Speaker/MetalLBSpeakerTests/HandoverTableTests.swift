@@ -81,8 +81,9 @@ struct HandoverTableTests {
         try NetworkInterface.all()
       }
       let own = try #require(IPAddress(network.address(of: 2)))
-      let links = [LinkAddress](
-        interfaces: interfaces, nodeAddresses: [own], serviceAddresses: [own])
+      var node = NodeState()
+      node.addresses = [own]
+      let links = HandoverLinks(interfaces: interfaces, node: node, serviceAddresses: [own]).links
       #expect(links.map(\.address) == [own])
       let (held, withoutClient) = try await NetworkThread.run(
         name: "count", in: network[2].networkNamespace
@@ -107,26 +108,38 @@ struct HandoverTableTests {
   }
 
   @Test(arguments: AddressFamily.allCases)
-  func `A stray ACK visits each node at most once, whatever its TTL, and is reset`(
+  func `A stray ACK passes through the chain at most once, whatever its TTL, and is reset`(
     family: AddressFamily
   ) async throws {
     try await HandoverNetwork.with(family) { network in
       try await network.installRules([1, 2, 3])
       try await network.route(to: 2)
       try await inject(["ack", "1", "64", "128", "221", "255"], into: network)
-      #expect(try await network.packetCounts(of: "visits") == [5, 5, 5])
-      for node in [1, 2] {
+      #expect(try await network.packetCounts(of: "visits") == [5, 10, 5])
+      for node in [1, 3] {
         let entries = try await network[node].run(
           "cat", "/proc/sys/net/netfilter/nf_conntrack_count")
         #expect(entries == "0\n")
       }
 
-      // One of these TTLs is the tag of node 3, which is then skipped.
+      // Three of these TTLs are the tags of the nodes, and each such packet ends at that node.
       let (tags, expired) = (HandoverPolicy.tags, HandoverPolicy.expiredTags)
       try await inject(["ack"] + (Array(expired) + tags).map { "\($0)" }, into: network)
       #expect(
         try await network.packetCounts(of: "visits")
-          == [5, 5 + expired.count + tags.count, 5 + tags.count - 1])
+          == [5 + 1, 10 + expired.count + tags.count + 1, 5 + tags.count])
+    }
+  }
+
+  @Test(arguments: AddressFamily.allCases)
+  func `A connection survives the loss of its conntrack entry, as it does without handover`(
+    family: AddressFamily
+  ) async throws {
+    try await HandoverNetwork.with(family) { network in
+      try await network.installRules([1, 2, 3])
+      let connection = try await network.connect(through: 1)
+      try await network[1].run("conntrack", "--flush")
+      #expect(try await network.isAlive(connection))
     }
   }
 
@@ -136,7 +149,7 @@ struct HandoverTableTests {
       try await network.installRules([1, 2, 3])
       try await network.route(to: 3)
       try await inject(["closed"], into: network)
-      try await waitForCounts(of: "visits", [1, 1, 1], in: network)
+      try await waitForCounts(of: "visits", [1, 1, 2], in: network)
       #expect(try await network.packetCounts(of: "routed") == [0, 0, 0])
     }
   }
@@ -256,7 +269,7 @@ struct HandoverTableTests {
   }
 
   @Test(arguments: AddressFamily.allCases)
-  func `A probe is counted unless a service proxy translates it before netfilter`(
+  func `A probe is counted unless it is filtered, or translated before netfilter`(
     family: AddressFamily
   ) async throws {
     try await HandoverNetwork.with(family) { network in
@@ -267,8 +280,21 @@ struct HandoverTableTests {
       #expect(try await network.packetCounts(of: "visits") == [0, 1, 0])
       #expect(try await network.packetCounts(of: "routed") == [0, 0, 0])
 
-      // Like Cilium, this chain rewrites the destination at the interface.
       let ip = family == .ipv4 ? "ip" : "ip6"
+      // Like a hypervisor, this chain accepts only the sender's own addresses and those of Services.
+      try await network[2].run(
+        "nft",
+        """
+        table netdev filter { chain ingress { type filter hook ingress device eth0 priority 0
+          meta l4proto tcp \(ip) saddr != { \(network.address(of: 1)), \(network.serviceAddress) } counter drop; }; }
+        """)
+      try await network.sendProbe(from: 1, to: 2)
+      while try await !network[2].run("nft", "list table netdev filter").contains("packets 1") {
+        try #require(try await network.probeCount(on: 2) == 1)
+      }
+      try await network[2].run("nft", "delete table netdev filter")
+
+      // Like Cilium, this chain rewrites the destination at the interface.
       try await network[2].run(
         "nft",
         """
@@ -341,6 +367,21 @@ struct HandoverTableTests {
 
       try await network[1].run("sysctl", "-qw", "net.ipv4.conf.eth0.rp_filter=2")
       #expect(try await filteredLinks(previous: filtered).isEmpty)
+
+      // The default route shows where the clients of a routed address are, before any has connected.
+      func withoutClients() async throws -> (isStrict: Bool, isFiltered: Bool) {
+        try await NetworkThread.run(name: "routes", in: network[1].networkNamespace) {
+          (
+            try ConnectionCounter.hasStrictFilter(on: [link]),
+            try !ConnectionCounter().filteredLinks([link], routedAddresses: [service]).isEmpty
+          )
+        }
+      }
+      #expect(try await withoutClients() == (false, false))
+      try await network[1].run("sysctl", "-qw", "net.ipv4.conf.eth0.rp_filter=1")
+      #expect(try await withoutClients() == (true, false))
+      try await network[1].ip("route", "replace", "default", "via", "10.0.1.9")
+      #expect(try await withoutClients() == (true, true))
     }
   }
 
@@ -358,7 +399,7 @@ struct HandoverTableTests {
       var reports = try await network.installRules([1, 2])
       try await network.route(to: 2)
       #expect(try await network.isAlive(connection))
-      reports += try await network.installRules([1, 2], now: .now + .seconds(20))
+      reports += try await network.installRules([1, 2], now: .now + HandoverTable.renewalInterval)
       #expect(try await network.isAlive(connection))
       // The table was updated in place, and the first policy was removed.
       let rules = try await listing()
@@ -386,7 +427,7 @@ struct HandoverTableTests {
     }
   }
 
-  @Test func `A table at rest is committed three times a minute`() async throws {
+  @Test func `A table at rest is committed once a minute`() async throws {
     try await HandoverNetwork.with(.ipv4) { network in
       func generation() async throws -> UInt32 {
         try await NetworkThread.run(name: "table", in: network[2].networkNamespace) {
@@ -396,8 +437,9 @@ struct HandoverTableTests {
       let start = ContinuousClock.now
       try await network.installRules([1, 2], on: [2], now: start)
       let first = try await generation()
-      for seconds in 1...60 {
-        try await network.installRules([1, 2], on: [2], now: start + .seconds(seconds))
+      for check in 1...6 {
+        let now = start + PathVerifier.intervals.upperBound * check
+        try await network.installRules([1, 2], on: [2], now: now)
       }
       #expect(try await generation() - first == 3)
     }

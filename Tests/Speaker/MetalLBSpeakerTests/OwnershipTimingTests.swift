@@ -9,7 +9,8 @@ struct OwnershipTimingTests {
   private typealias Timing = OwnershipTiming
 
   @Test func `Handover rules outlast a restart that begins just before their renewal`() {
-    let remaining = HandoverTable.defaultElementLifetime - HandoverTable.renewalInterval
+    let age = HandoverTable.renewalInterval + PathVerifier.intervals.upperBound
+    let remaining = HandoverTable.defaultElementLifetime - age
     #expect(Timing.restartTimeout < remaining)
   }
 

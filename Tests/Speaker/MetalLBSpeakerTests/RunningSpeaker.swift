@@ -58,6 +58,8 @@ extension SpeakerFixture {
     options.speakerLabels = "component=speaker"
     options.podName = "speaker-\(node)"
     options.loadBalancerClass = loadBalancerClass
+    // These speakers share the network namespace of the test process, whose nftables rules they must not change.
+    options.hasConnectionHandover = false
     return options
   }
 

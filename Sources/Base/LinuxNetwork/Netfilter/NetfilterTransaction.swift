@@ -93,6 +93,14 @@ package struct NetfilterTransaction: Sendable {
     }
   }
 
+  /// Adds a chain with its rules, and returns the number of rules.
+  @discardableResult
+  package mutating func add(_ chain: NetfilterChain, rules: [[NetfilterExpression]]) -> Int {
+    add(chain)
+    for rule in rules { addRule(rule, to: chain.name) }
+    return rules.count
+  }
+
   /// Deletes a chain and its rules. The transaction fails if anything still jumps to the chain.
   package mutating func deleteChain(_ name: String) {
     let table = table

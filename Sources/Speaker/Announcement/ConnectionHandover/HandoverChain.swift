@@ -4,20 +4,21 @@ package import NetworkAddresses
 ///
 /// The node at which a packet arrives from the client is its origin. If the origin has no conntrack entry for the
 /// packet, it sends the packet to the first node of the chain. If that node has no entry, it passes the packet on to
-/// the next node in name order, skipping the origin, and so on. The last node processes the packet normally, so the
-/// client receives a reset.
+/// the next node in name order, skipping the origin, and so on. The last node returns the packet to the origin, which
+/// processes it as if there were no handover. The client then usually receives a reset.
 ///
 /// ```
-///              client ─▶ c
-///    ┌───────────────────┘
-///    ▼
+///              client ─▶ c ◀───────┐
+///    ┌───────────────────┘         │
+///    ▼                             │
 ///    a ─────▶ b ─────────────────▶ d
 /// ```
 ///
-/// Because a packet always moves on to a node whose name sorts later, it cannot loop, even if the nodes disagree about
-/// the chain. The origin is identified by a tag in the TTL, which is derived from its address. A packet can return to
-/// its origin once if it loses that tag: when it skips a node (``HandoverPolicy/noResetTag``), or when two nodes derive
-/// the same tag and the nodes disagree about the chain.
+/// Because a packet always moves on to a node whose name sorts later, and is not forwarded after its return, it cannot
+/// loop, even if the nodes disagree about the chain. The origin is identified by a tag in the TTL, which is derived from
+/// its address. A packet can pass through its origin once more if it loses that tag: when it skips a node
+/// (``HandoverPolicy/noResetTag``), or when two nodes derive the same tag and the nodes disagree about the chain. The
+/// last node processes the packet itself if the origin is not a member.
 package struct HandoverChain: Sendable, Hashable {
   package struct Member: Sendable, Hashable {
     package var node: String
@@ -66,7 +67,11 @@ package struct HandoverChain: Sendable, Hashable {
       taggedAction: nextAction(among: others, after: local.node),
       noResetAction: nextAction(among: others, after: local.node, mayReset: false))
     for origin in others {
-      let action = nextAction(among: others.filter { $0.node != origin.node }, after: local.node)
+      var action = nextAction(among: others.filter { $0.node != origin.node }, after: local.node)
+      // A connection that has lost its conntrack entry can continue only on the node that has its Pod.
+      if action == .accept {
+        action = .forward(to: origin.address, newTag: HandoverPolicy.expiredTags.upperBound)
+      }
       if action != policy.taggedAction, let tag = tags[origin.node] {
         policy.actionsByTag[tag] = action
       }

@@ -7,11 +7,14 @@ import Membership
 /// | Gossip member, even if suspected | Sorted by name |
 /// | Down or starting while its node is up | Sorted by name for 30 s, and ``HandoverChain/fallback`` |
 /// | Departed while its Node is ready | Sorted by name for 2 s, and ``HandoverChain/fallback`` |
+/// | Shutting down with its host, or lost after it announced its exit | Last until 2 s after it left, then removed |
 /// | Any other | Last for 10 s, then removed |
 package struct HandoverPeers: Sendable, Hashable {
   package struct Peer: Sendable, Hashable {
     package var links: [LinkAddress]
     package var addresses: AddressBitmap
+    package var unverifiedLinks: Set<LinkAddress> = []
+    package var failedLinks: Set<LinkAddress> = []
     package var isSilent = false
     package var hasSpeaker = true
     /// Whether the node's rules are current enough to pass packets on.
@@ -25,8 +28,8 @@ package struct HandoverPeers: Sendable, Hashable {
     /// The time at which the node's speaker went down and stopped renewing its rules.
     var speakerDownSince: ContinuousClock.Instant?
     var lostSince: ContinuousClock.Instant?
-    /// The last time at which the node was up without a speaker.
-    var lastFallbackTime: ContinuousClock.Instant?
+    /// The time at which the speaker returned to a node that is still a ``HandoverChain/fallback``.
+    var returnTime: ContinuousClock.Instant?
   }
 
   /// How long to keep a node at the end of each ``HandoverChain`` after it disappears from gossip.
@@ -52,6 +55,14 @@ package struct HandoverPeers: Sendable, Hashable {
   /// Whether the local speaker is still waiting for the first status from a node that may hold connections.
   package var isAwaitingPeers: Bool { !awaitedNodes.isEmpty }
 
+  /// Whether the passing of time can change the peers.
+  package var hasPendingTimeout: Bool {
+    isAwaitingPeers || mayBeOutdated
+      || recordsByNode.values.contains {
+        $0.returnTime != nil || !$0.peer.hasSpeaker && $0.peer.forwardsPackets
+      }
+  }
+
   /// - Parameter awaitedNodes: The other nodes that are expected to publish a status. The speaker stops waiting
   ///   for them once `OwnershipTiming.restartTimeout` has elapsed since the first update.
   package init(awaiting awaitedNodes: Set<String> = []) { self.awaitedNodes = awaitedNodes }
@@ -59,7 +70,7 @@ package struct HandoverPeers: Sendable, Hashable {
   /// The peers, keyed by node name.
   package var all: [String: Peer] { recordsByNode.mapValues(\.peer) }
 
-  /// Applies the current gossip state. Call this periodically, too, so that lost nodes expire.
+  /// Applies the current gossip state. Call this periodically, too, while ``hasPendingTimeout`` is true.
   ///
   /// - Parameter nodes: The state of all other nodes.
   package mutating func update(_ nodes: [String: NodeState], now: ContinuousClock.Instant) {
@@ -84,30 +95,42 @@ package struct HandoverPeers: Sendable, Hashable {
     let (status, isConnected) = (node?.metadata?.handover, node?.gossip?.isConnected == true)
     if isConnected, let status, let addresses = status.addresses {
       if old?.lostSince != nil { rejoinCount &+= 1 }
-      var record = Record(peer: Peer(links: status.allLinks, addresses: addresses))
+      var record = Record(
+        peer: Peer(
+          links: status.allLinks, addresses: addresses, unverifiedLinks: status.unverifiedLinks,
+          failedLinks: status.failedLinks))
       // Other nodes skip this node until they have learned of its return.
-      if let time = old?.lastFallbackTime, now - time < Self.recoveryTime {
-        (record.lastFallbackTime, record.peer.fallbackSince) = (time, old?.peer.fallbackSince)
+      if let old, let since = old.peer.fallbackSince {
+        let time = old.returnTime ?? now
+        if now - time < Self.recoveryTime {
+          (record.returnTime, record.peer.fallbackSince) = (time, since)
+        }
       }
       return record
     }
     guard var record = old else { return nil }
     let downSince = record.speakerDownSince ?? now
-    (record.speakerDownSince, record.peer.hasSpeaker) = (downSince, false)
+    (record.speakerDownSince, record.returnTime, record.peer.hasSpeaker) = (downSince, nil, false)
+    let isLeaving = node?.metadata?.flags.contains(.leaving) == true
+    // A leaving speaker withdraws its status if its host may be about to power off.
+    let isShuttingDown = node?.isShuttingDown == true || isLeaving && status == nil
     let isRestarting = status != nil && (isConnected || node?.gossip == .speakerDown)
-    let hasDeparted =
-      node?.gossip == .departed && node?.isReady == true && node?.isShuttingDown == false
-    if record.lostSince == nil, isRestarting || hasDeparted {
+    let hasDeparted = node?.gossip == .departed && node?.isReady == true
+    if record.lostSince == nil, !isShuttingDown, isRestarting || hasDeparted {
       // Nothing probes a departed node, so it must not block the nodes after it if it goes down.
       if now - downSince >= (isRestarting ? OwnershipTiming.restartTimeout : Self.departureTimeout)
       {
         record.peer.forwardsPackets = false
       }
-      (record.lastFallbackTime, record.peer.fallbackSince) = (now, downSince)
+      record.peer.fallbackSince = downSince
       return record
     }
     let lostSince = record.lostSince ?? now
     (record.lostSince, record.peer.isSilent, record.peer.fallbackSince) = (lostSince, true, nil)
-    return now - lostSince < Self.silenceTimeout ? record : nil
+    // Only a node that disappeared without notice is likely to return with its connections.
+    let deadline =
+      isLeaving || isShuttingDown
+      ? downSince + Self.departureTimeout : lostSince + Self.silenceTimeout
+    return now < deadline ? record : nil
   }
 }

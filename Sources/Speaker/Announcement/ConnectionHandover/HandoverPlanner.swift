@@ -13,8 +13,17 @@ package import NetworkAddresses
 /// A node has a policy for every address that another node holds, whether or not it announces the address itself. The
 /// rules are therefore in place before an address moves or a router rehashes. They disappear once the node is the only
 /// one that holds the address.
+///
+/// Where a ``HandoverProbe`` fails, neither its sender nor its receiver takes part, because the cause can be at either
+/// end. Their connections are then reset by a move, instead of stalling.
 package struct HandoverPlanner: Sendable, Hashable {
-  private typealias Candidate = (member: HandoverChain.Member, peer: HandoverPeers.Peer)
+  private struct Candidate {
+    var member: HandoverChain.Member
+    var peer: HandoverPeers.Peer
+    var link: LinkAddress
+
+    var hasFailed: Bool { peer.failedLinks.contains(link) }
+  }
 
   private let localNode: String
   private let localLinks: [LinkAddress]
@@ -24,17 +33,25 @@ package struct HandoverPlanner: Sendable, Hashable {
   /// that the local node holds, because other nodes may have taken them over. Otherwise, this is nil.
   private let contestedAddresses: AddressBitmap?
 
-  /// - Parameter held: The addresses that the local node has published.
+  /// - Parameters:
+  ///   - failedLinks: Those of `localLinks` on which forwarded packets do not arrive.
+  ///   - held: The addresses that the local node has published.
   package init(
-    localNode: String, localLinks: [LinkAddress], held: AddressBitmap, peers: HandoverPeers
+    localNode: String, localLinks: [LinkAddress], failedLinks: Set<LinkAddress> = [],
+    held: AddressBitmap, peers: HandoverPeers
   ) {
     self.localNode = localNode
     self.localLinks = localLinks
     participants = peers.all.merging([
-      localNode: HandoverPeers.Peer(links: localLinks, addresses: held)
+      localNode: HandoverPeers.Peer(links: localLinks, addresses: held, failedLinks: failedLinks)
     ]) { $1 }
     let isSmall = participants.count <= SpeakerResponse.Handover.recommendedChainLength
     contestedAddresses = peers.mayBeOutdated && isSmall ? held : nil
+  }
+
+  /// The links on which the local node takes no part, because its own probes or those that it expects have failed.
+  package var unusableLinks: Set<LinkAddress> {
+    Set(localLinks.filter { link in !candidates(in: link.subnet).contains { $0.link == link } })
   }
 
   /// Returns the nodes that hold an address and are on the local node's subnet.
@@ -49,8 +66,10 @@ package struct HandoverPlanner: Sendable, Hashable {
     var policies: [IPAddress: HandoverPolicy] = [:]
     for (link, addresses) in Dictionary(grouping: addresses, by: { localLinks.link(for: $0) }) {
       guard let link else { continue }
-      let local = HandoverChain.Member(node: localNode, address: link.address)
       let candidates = self.candidates(in: link.subnet)
+      guard let local = candidates.first(where: { $0.member.node == localNode })?.member else {
+        continue
+      }
       // Cache the policies, because they are expensive to compute for a long chain and most addresses have the same
       // chain.
       var cache: [[Int]: HandoverPolicy?] = [:]
@@ -65,15 +84,13 @@ package struct HandoverPlanner: Sendable, Hashable {
     return policies
   }
 
-  /// Returns the probes that the local node sends, and the destination of those that it receives on each link.
+  /// Returns the probes that the local node sends and receives.
   ///
   /// On each subnet, a node probes the next node in name order that has a running speaker. The destination is the
   /// lowest Service address whose packets the receiver expects on that subnet.
   ///
   /// - Parameter ports: A TCP port of each Service address.
-  package func probes(for ports: [IPAddress: UInt16]) -> (
-    sent: [HandoverProbe], received: [LinkAddress: IPAddress]
-  ) {
+  package func probes(for ports: [IPAddress: UInt16]) -> HandoverProbes {
     func destination(in subnet: CIDRBlock, of links: [LinkAddress]) -> (
       key: IPAddress, value: UInt16
     )? {
@@ -81,27 +98,45 @@ package struct HandoverPlanner: Sendable, Hashable {
         $0.key.number < $1.key.number
       }
     }
-    var (sent, received) = ([HandoverProbe](), [LinkAddress: IPAddress]())
+    var probes = HandoverProbes()
     for link in localLinks {
-      received[link] = destination(in: link.subnet, of: localLinks)?.key
-      let others = candidates(in: link.subnet)
-        .filter { $0.member.node != localNode && $0.peer.hasSpeaker }
-        .sorted { $0.member.node < $1.member.node }
-      guard let next = others.first(where: { $0.member.node > localNode }) ?? others.first,
-        let (service, port) = destination(in: link.subnet, of: next.peer.links)
-      else { continue }
-      sent.append(
-        HandoverProbe(from: link.address, via: next.member.address, to: service, port: port))
+      probes.destinations[link] = destination(in: link.subnet, of: localLinks)?.key
+      for (sender, receiver) in Self.probePaths(among: participants(in: link.subnet)) {
+        if receiver.member.node == localNode { probes.senders[link] = sender.member.node }
+        guard sender.member.node == localNode,
+          let (service, port) = destination(in: link.subnet, of: receiver.peer.links)
+        else { continue }
+        let probe = HandoverProbe(via: receiver.member.address, to: service, port: port)
+        probes.sent.append(probe)
+        if receiver.peer.unverifiedLinks.contains(receiver.link) { probes.awaited.insert(probe) }
+      }
     }
-    return (sent, received)
+    return probes
   }
 
-  private func candidates(in subnet: CIDRBlock) -> [Candidate] {
+  private func participants(in subnet: CIDRBlock) -> [Candidate] {
     participants.compactMap { name, peer -> Candidate? in
       guard let link = peer.links.first(where: { $0.subnet == subnet }) else { return nil }
       let member = HandoverChain.Member(node: name, address: link.address, isSilent: peer.isSilent)
-      return (member, peer)
+      return Candidate(member: member, peer: peer, link: link)
     }
+  }
+
+  private static func probePaths(among nodes: [Candidate])
+    -> [(sender: Candidate, receiver: Candidate)]
+  {
+    let ring = nodes.filter(\.peer.hasSpeaker).sorted { $0.member.node < $1.member.node }
+    guard ring.count > 1 else { return [] }
+    return ring.indices.map { (ring[$0], ring[($0 + 1) % ring.count]) }
+  }
+
+  /// Returns the participants on a subnet, except for those at either end of a failed probe.
+  private func candidates(in subnet: CIDRBlock) -> [Candidate] {
+    let all = participants(in: subnet)
+    guard all.contains(where: \.hasFailed) else { return all }
+    let senders = Set(
+      Self.probePaths(among: all).filter { $0.receiver.hasFailed }.map { $0.sender.member.node })
+    return all.filter { !$0.hasFailed && !senders.contains($0.member.node) }
   }
 
   private func isInChain(_ candidate: Candidate, bit: Int) -> Bool {
@@ -111,9 +146,9 @@ package struct HandoverPlanner: Sendable, Hashable {
 
   private static func chain(of candidates: [Candidate]) -> HandoverChain {
     // Prefer a node that packets reach in no other way, and then the node whose connections are the most recent.
-    let fallback = candidates.compactMap { member, peer in
-      peer.fallbackSince.map {
-        (rank: (peer.forwardsPackets ? 0 : 1, $0, member.node), member: member)
+    let fallback = candidates.compactMap { node in
+      node.peer.fallbackSince.map {
+        (rank: (node.peer.forwardsPackets ? 0 : 1, $0, node.member.node), member: node.member)
       }
     }.max { $0.rank < $1.rank }
     return HandoverChain(
@@ -125,6 +160,7 @@ package struct HandoverPlanner: Sendable, Hashable {
     -> SpeakerResponse.Coverage
   {
     if let reason = cluster.handoverLimitation(of: service) { return .notCovered(reason: reason) }
+    guard service.info.hasOnlyTCPPorts else { return .notCovered(reason: .unsupportedProtocol) }
     let chains = service.addresses.map(chain)
     guard chains.allSatisfy({ $0.members.count <= HandoverChain.memberLimit }) else {
       return .notCovered(reason: .tooManyNodes)
@@ -141,24 +177,23 @@ extension NodeState {
 }
 
 extension ClusterView {
-  /// Returns the reason why moving the Service to another node could break connections, or nil if a move is safe.
-  /// The result is the same on all speakers.
+  /// Returns the reason why moving the Service to another node could break TCP connections, or nil if a move is
+  /// safe. The result is the same on all speakers, and for all Services that share an address.
   func handoverLimitation(of service: EligibleService) -> HandoverLimitation? {
     let candidates = members.filter { name in
       nodes[name].map { service.protocols(onNodeWith: $0.labels) != [] } ?? false
     }
     let links = candidates.compactMap { nodes[$0]?.handoverLinks }
     guard links.count == candidates.count else { return .inactiveOnOtherNodes }
-    for address in service.addresses {
+    for address in service.electionAddresses {
       let subnets = Set(links.map { $0.link(for: address)?.subnet })
       guard subnets.count <= 1, !subnets.contains(nil) else { return .differentSubnets }
     }
     let isVerified = candidates.compactMap { nodes[$0]?.metadata?.handover }.allSatisfy { status in
       status.unverifiedLinks.isDisjoint(
-        with: service.addresses.compactMap { status.allLinks.link(for: $0) })
+        with: service.electionAddresses.compactMap { status.allLinks.link(for: $0) })
     }
-    guard isVerified else { return .unverifiedPath }
-    return service.info.hasOnlyTCPPorts ? nil : .unsupportedProtocol
+    return isVerified ? nil : .unverifiedPath
   }
 }
 
@@ -167,22 +202,16 @@ extension ServiceSnapshot {
   /// its traffic moves before the Pods exit. Their open connections are handed over. With BGP, these nodes keep a less
   /// preferred route.
   ///
-  /// Does nothing unless handover covers the Service and, for each protocol, a node with a ready endpoint can take over.
-  ///
-  /// - Parameter servicesWithAddress: Returns the LoadBalancer Services that have an address in their status.
-  package mutating func drainTerminatingEndpoints(
-    cluster: ClusterView, servicesWithAddress: (IPAddress) -> [ServiceInfo]
-  ) {
+  /// Does nothing unless handover covers the Service's addresses and, for layer 2 and for BGP, a node with a ready
+  /// endpoint can take over. UDP and SCTP flows move too, because they are about to lose their Pod anyway.
+  package mutating func drainTerminatingEndpoints(cluster: ClusterView) {
     let terminating = endpoints.terminatingNodes
     guard cluster.extensions.contains(.connectionHandover), !terminating.isEmpty,
       let service = try? eligibility.get(), service.info.hasLocalTrafficPolicy,
       // The Services that share an address must move together.
       service.sharingRanks == nil, cluster.holder(of: service) == nil,
       cluster.handoverLimitation(of: service) == nil,
-      service.fitsInHandoverChain(nodeCount: endpoints.nodes.count),
-      // Handover does not cover UDP. A UDP Service that shares the address would therefore not move, and two nodes
-      // would announce the address.
-      service.addresses.flatMap(servicesWithAddress).allSatisfy(\.hasOnlyTCPPorts)
+      service.fitsInHandoverChain(nodeCount: endpoints.nodes.count)
     else { return }
     let ready = endpoints.nodes.subtracting(terminating)
     let successors = ready.compactMap { cluster.nodes[$0] }.filter {

@@ -4,7 +4,8 @@ package import NetworkAddresses
 /// A TCP reset that a node sends to the next node on a subnet, in the same way as it would forward a packet.
 ///
 /// The receiver's nftables table counts and drops the probe. The probe does not reach that table if the network drops
-/// it, or if a service proxy such as Cilium translates Service traffic before netfilter.
+/// it, or if a service proxy such as Cilium translates Service traffic before netfilter. The source address belongs to
+/// no node, like that of a forwarded packet, so an anti-spoofing filter drops both.
 package struct HandoverProbe: Sendable, Hashable {
   /// The source port. Clients do not use it, so the probe matches no connection.
   package static let sourcePort: UInt16 = 1
@@ -14,31 +15,29 @@ package struct HandoverProbe: Sendable, Hashable {
   /// The IP packet, which is addressed to a Service.
   package let packet: [UInt8]
 
-  package init(from source: IPAddress, via nextHop: IPAddress, to service: IPAddress, port: UInt16)
-  {
+  package init(via nextHop: IPAddress, to service: IPAddress, port: UInt16) {
     self.nextHop = nextHop
-    packet = .tcpReset(from: (source, Self.sourcePort), to: (service, port))
+    packet = .tcpReset(
+      from: (Self.source(in: service.family), Self.sourcePort), to: (service, port))
+  }
+
+  /// Returns the source address: the IPv4 dummy address 192.0.0.8 (RFC 7600), or `100::1` from the discard-only block
+  /// (RFC 6666).
+  package static func source(in family: AddressFamily) -> IPAddress {
+    family == .ipv4
+      ? .v4(IPv4Address(rawValue: 0xc000_0008)) : .v6(IPv6Address(rawValue: 0x100 << 112 | 1))
   }
 }
 
-/// The links of this node on which a ``HandoverProbe`` has arrived recently.
-package struct ProbedLinks: Sendable {
-  /// How long a probe counts. This outlasts short outages and a change of the sender.
-  package static let lifetime = Duration.seconds(15)
-
-  private var counts: [LinkAddress: UInt64] = [:]
-  private var arrivalTimes: [LinkAddress: ContinuousClock.Instant] = [:]
+/// The probes that a node sends and receives.
+package struct HandoverProbes: Sendable, Hashable {
+  package var sent: [HandoverProbe] = []
+  /// Those of ``sent`` whose receiver has not verified its link.
+  package var awaited: Set<HandoverProbe> = []
+  /// The destination of the probes that arrive on each link.
+  package var destinations: [LinkAddress: IPAddress] = [:]
+  /// The node that probes each link. A node that is alone in a subnet has no entry for it.
+  package var senders: [LinkAddress: String] = [:]
 
   package init() {}
-
-  /// Records the values of the kernel's probe counters, which may have been inherited or reset.
-  package mutating func record(_ new: [LinkAddress: UInt64], now: ContinuousClock.Instant) {
-    arrivalTimes = arrivalTimes.filter { now - $0.value < Self.lifetime }
-    for (link, count) in new where count > counts[link] ?? count { arrivalTimes[link] = now }
-    counts = new
-  }
-
-  package func all(now: ContinuousClock.Instant) -> Set<LinkAddress> {
-    Set(arrivalTimes.filter { now - $0.value < Self.lifetime }.keys)
-  }
 }

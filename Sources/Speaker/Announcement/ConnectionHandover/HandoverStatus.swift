@@ -4,7 +4,7 @@ package import NetworkAddresses
 ///
 /// ```
 /// number of links | each: address length, address, prefix length | length of the bitmap (0 or 128) | bitmap | revision |
-/// one bit for each unverified link
+/// one bit for each unverified link | one bit for each failed link (optional)
 /// ```
 package struct HandoverStatus: Sendable, Hashable {
   /// The maximum number of links that are published.
@@ -14,6 +14,8 @@ package struct HandoverStatus: Sendable, Hashable {
   package var allLinks: [LinkAddress]
   /// The links on which forwarded packets are not known to arrive. See ``HandoverProbe``.
   package var unverifiedLinks: Set<LinkAddress> = []
+  /// Those of ``unverifiedLinks`` on which forwarded packets are known not to arrive.
+  package var failedLinks: Set<LinkAddress> = []
   /// The addresses that the node announces or holds connections for. Nil while the speaker is starting.
   package var addresses: AddressBitmap?
   /// A counter that is changed only to force gossip to broadcast the status again.
@@ -30,11 +32,11 @@ package struct HandoverStatus: Sendable, Hashable {
 
   var encoded: [UInt8] {
     let links = allLinks.prefix(Self.linkLimit)
-    let unverified = links.reversed().reduce(UInt8(0)) {
-      $0 << 1 | (unverifiedLinks.contains($1) ? 1 : 0)
+    let masks = [unverifiedLinks, failedLinks].map { subset in
+      links.reversed().reduce(UInt8(0)) { $0 << 1 | (subset.contains($1) ? 1 : 0) }
     }
     let bitmap = (addresses?.bytes ?? []).lengthPrefixed
-    return [UInt8(links.count)] + links.flatMap(\.encoded) + bitmap + [revision, unverified]
+    return [UInt8(links.count)] + links.flatMap(\.encoded) + bitmap + [revision] + masks
   }
 
   /// Decodes the status and removes it from `bytes`. Returns nil if it is malformed.
@@ -43,7 +45,11 @@ package struct HandoverStatus: Sendable, Hashable {
       let revision = bytes.popFirst(), let unverified = bytes.popFirst()
     else { return nil }
     self.init(links: links, addresses: AddressBitmap(bytes: Array(bitmap)), revision: revision)
-    unverifiedLinks = Set(links.indices.filter { unverified >> $0 & 1 != 0 }.map { links[$0] })
+    func subset(_ mask: UInt8) -> Set<LinkAddress> {
+      Set(links.indices.filter { mask >> $0 & 1 != 0 }.map { links[$0] })
+    }
+    unverifiedLinks = subset(unverified)
+    failedLinks = subset(bytes.popFirst() ?? 0)
   }
 }
 

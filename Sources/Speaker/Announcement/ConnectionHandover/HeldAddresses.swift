@@ -21,11 +21,16 @@ package struct HeldAddresses: Sendable, Hashable {
     !withdrawalTimes.isEmpty || !addressesWithConnections.isSubset(of: announcedAddresses)
   }
 
-  /// Sets the addresses that the node announces over any protocol.
-  package mutating func setAnnounced(_ addresses: Set<IPAddress>, now: ContinuousClock.Instant) {
-    for address in announcedAddresses.subtracting(addresses) { withdrawalTimes[address] = now }
+  /// Sets the addresses that the node announces over any protocol, and returns those that it has withdrawn.
+  @discardableResult
+  package mutating func setAnnounced(_ addresses: Set<IPAddress>, now: ContinuousClock.Instant)
+    -> Set<IPAddress>
+  {
+    let withdrawn = announcedAddresses.subtracting(addresses)
+    for address in withdrawn { withdrawalTimes[address] = now }
     for address in addresses.subtracting(announcedAddresses) { withdrawalTimes[address] = nil }
     announcedAddresses = addresses
+    return withdrawn
   }
 
   /// Sets the addresses that have open connections.

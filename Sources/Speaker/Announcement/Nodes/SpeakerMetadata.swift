@@ -122,7 +122,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// The last address that this node took over with recorded ownership. A speaker that has not seen this term knows
   /// that its records are outdated.
   package var latestTakeover: AddressOwners.Takeover?
-  /// The node's handover status, or nil unless connection handover is enabled and works on the node.
+  /// The node's handover status, or nil unless connection handover is enabled and works on the node. The status is not
+  /// published if it would displace an interface, because layer 2 failover depends on the interfaces.
   package var handover: HandoverStatus?
   /// The states that drain this node. They are published so that all speakers agree while a change is rolled out.
   package var drainOn: Set<DrainTrigger> = []
@@ -169,7 +170,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
       [type.rawValue] + value.lengthPrefixed
     }
     var flags = flags
-    var fields = handover.map { field(.handover, $0.encoded) } ?? []
+    var fields: [UInt8] = []
     let triggers = DrainTrigger.allCases.enumerated().filter { drainOn.contains($0.element) }
     if !triggers.isEmpty { fields += field(.drainOn, triggers.map { UInt8($0.offset) }) }
     for range in unconfiguredRanges {
@@ -189,6 +190,11 @@ package struct SpeakerMetadata: Sendable, Hashable {
         break
       }
       fields += encoded
+    }
+    if let status = handover.map({ field(.handover, $0.encoded) }),
+      fields.count + status.count <= capacity - Self.reservedSize
+    {
+      fields = status + fields
     }
     if let takeover = latestTakeover {
       fields += field(

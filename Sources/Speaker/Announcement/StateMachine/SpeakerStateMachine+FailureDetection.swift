@@ -13,7 +13,7 @@ package struct FailureDetection: Sendable, Hashable {
 extension SpeakerStateMachine {
   var failureDetection: FailureDetection {
     let isHandoverActive =
-      localNode.metadata.handover?.addresses != nil && cluster.extensions.contains(.ranking)
+      localNode.metadata.handover?.links.isEmpty == false && cluster.extensions.contains(.ranking)
     let interfaces = localNode.nodeNetworkInterfaces(in: cluster.nodes)
     return FailureDetection(
       usesKernelProbes: cluster.extensions.contains(.gracefulRestart),

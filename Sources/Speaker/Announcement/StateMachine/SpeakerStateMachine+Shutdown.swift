@@ -81,6 +81,8 @@ extension SpeakerStateMachine {
     shutdown = Shutdown(
       reason: reason, leaveTime: spreadsFlag ? now + OwnershipTiming.leavingFlagDelay : now)
     if reason != .restart { localNode.metadata.flags.insert(.leaving) }
+    // Connections must not wait for a host that is about to power off. See `HandoverPeers`.
+    if reason == .nodeShutdown || !workload.isPodDeleted { localNode.metadata.handover = nil }
     let transfers = layer2.beginShutdown(
       within: hasOtherMembers ? OwnershipTiming.shutdownTransferTimeout : .zero,
       isRestarting: keepsAddresses)

@@ -87,7 +87,7 @@ package struct BypassTable: Hashable, Sendable {
         [.load(.random(below: UInt32(index + 1))), .compare([0, 0, 0, 0])] + Self.loadKey(family)
           + [.translateDestination(map: map, family)])
     }
-    _ = transaction.add(NetfilterChain(name: Self.name("translate", family)), rules: rules)
+    transaction.add(NetfilterChain(name: Self.name("translate", family)), rules: rules)
   }
 
   private func addFrontends(
@@ -99,7 +99,7 @@ package struct BypassTable: Hashable, Sendable {
     for case let ranges? in Set(translations.values.map(\.allowedSources)) {
       let chain = "\(Self.name("sources", family))-\(chains.count)"
       chains[ranges] = chain
-      _ = transaction.add(
+      transaction.add(
         NetfilterChain(name: chain),
         rules: ranges.map {
           NetfilterExpression.matchFamily(family) + [

@@ -69,13 +69,28 @@ struct WorkloadReader: Sendable {
   /// Whether the next speaker on this node will have the given environment variable. Returns true if that cannot be
   /// determined.
   func replacementPodHas(environmentVariable name: String) async -> Bool {
-    switch await fetchOwner(within: Self.templateRequestTimeout) {
-    case .unknown: return true
-    case .deleted: return false
-    case .found(let daemonSet):
+    await replacementPod { daemonSet in
       let containers = daemonSet.spec?.template.spec.containers ?? []
       return containers.isEmpty
         || containers.contains { $0.env?.contains { $0.name == name } ?? false }
+    }
+  }
+
+  /// Whether the next speaker on this node will use connection handover. Returns true if that cannot be determined.
+  func replacementPodHasHandover() async -> Bool {
+    await replacementPod { daemonSet in
+      let variables = (daemonSet.spec?.template.spec.containers ?? []).flatMap { $0.env ?? [] }
+      let value = variables.first { $0.name == ExtensionVariable.connectionHandover }?.value
+      return value != FeatureState.disabled.rawValue
+        && daemonSet.metadata.annotations[DaemonSet.upstreamImageAnnotation] == nil
+    }
+  }
+
+  private func replacementPod(matches condition: (DaemonSet) -> Bool) async -> Bool {
+    switch await fetchOwner(within: Self.templateRequestTimeout) {
+    case .unknown: true
+    case .deleted: false
+    case .found(let daemonSet): condition(daemonSet)
     }
   }
 

@@ -9,8 +9,8 @@ import ServiceLifecycle
 
 /// The parts that the reconcilers of nftables tables share: the data plane, reporting, and the cleanup.
 ///
-/// The reconcilers check their tables at least once a second. They do not use the kernel's change notifications, because
-/// those would include everything that kube-proxy writes.
+/// The reconcilers check their tables periodically. They do not use the kernel's change notifications, because those
+/// would include everything that kube-proxy writes.
 struct NftablesSupport: Sendable {
   static let retryInterval = Duration.seconds(10)
 
@@ -87,14 +87,15 @@ struct NftablesSupport: Sendable {
         await hostRules.removeTable()
       }
       // Other nodes forward packets through a departing node for a while, so its rules are left to expire.
-      if let handover,
-        await !keepsTable(enabledBy: ExtensionVariable.connectionHandover, onDeparture: true)
-      {
-        await handover.removeTables()
+      if let handover, handover.tablesMayExist {
+        let isUnused =
+          reason == .restart ? await !workload.replacementPodHasHandover() : reason == .uninstall
+        if isUnused { await handover.removeTables() }
       }
       // The connections that other nodes forward to a departing node still need their return paths.
       if let returnPaths, returnPaths.pathsMayExist,
-        await !keepsTable(enabledBy: ExtensionVariable.returnPaths, onDeparture: handover != nil)
+        await !keepsTable(
+          enabledBy: ExtensionVariable.returnPaths, onDeparture: handover?.tablesMayExist == true)
       {
         await returnPaths.removePaths()
       }

@@ -39,17 +39,23 @@ struct ConnectionCounter {
   /// Returns the links on which strict reverse path filtering (RFC 3704 §2.2) would drop forwarded packets, each with a
   /// client that shows it. The route to such a client uses another interface than the link.
   ///
-  /// - Parameter previous: The last result. Its clients are checked again, even if their connections have closed.
-  func filteredLinks(_ links: [LinkAddress], previous: [LinkAddress: AddressPair] = [:])
-    throws(LinuxError) -> [LinkAddress: AddressPair]
-  {
+  /// - Parameters:
+  ///   - previous: The last result. Its clients are checked again, even if their connections have closed.
+  ///   - routedAddresses: Service addresses outside of all `links`. Their clients are expected behind the default route.
+  func filteredLinks(
+    _ links: [LinkAddress], previous: [LinkAddress: AddressPair] = [:],
+    routedAddresses: [IPAddress] = []
+  ) throws(LinuxError) -> [LinkAddress: AddressPair] {
+    let remote = routedAddresses.map {
+      AddressPair(client: HandoverProbe.source(in: $0.family), service: $0)
+    }
     let interfaces = try NetworkInterface.all()
     var filtered: [LinkAddress: AddressPair] = [:]
     // The ruleset can be large, so it is read only if it matters. If that fails, the link is not known to work.
     lazy var firewallFamilies = try? NetfilterSocket().reversePathFilterFamilies()
     for link in links {
       guard let interface = interfaces.first(where: { $0.has(link) }) else { continue }
-      let pairs = (Array(previous.values) + countsByPair.keys).filter {
+      let pairs = (Array(previous.values) + remote + countsByPair.keys).filter {
         links.link(for: $0.service) == link
       }
       let asymmetricPair = pairs.prefix(Self.routeLookupLimit).first { pair in
@@ -59,12 +65,22 @@ struct ConnectionCounter {
       }
       guard let asymmetricPair else { continue }
       let family = link.address.family
-      let isFilteredByKernel = family == .ipv4 && interface.hasStrictRPFilter
-      if isFilteredByKernel || firewallFamilies?.contains(family) != false {
+      if interface.hasStrictRPFilter(in: family) || firewallFamilies?.contains(family) != false {
         filtered[link] = asymmetricPair
       }
     }
     return filtered
+  }
+
+  /// Returns whether any of the links has a strict reverse path filter, so that ``filteredLinks(_:previous:routedAddresses:)``
+  /// depends on the clients.
+  static func hasStrictFilter(on links: [LinkAddress]) throws(LinuxError) -> Bool {
+    let interfaces = try NetworkInterface.all()
+    let firewallFamilies = try NetfilterSocket().reversePathFilterFamilies()
+    return links.contains { link in
+      firewallFamilies.contains(link.address.family)
+        || interfaces.contains { $0.has(link) && $0.hasStrictRPFilter(in: link.address.family) }
+    }
   }
 
   /// Returns the connection count for each address, excluding local clients. Addresses without connections are omitted.
@@ -94,7 +110,8 @@ extension RouteLookup {
 }
 
 extension NetworkInterface {
-  fileprivate var hasStrictRPFilter: Bool {
+  fileprivate func hasStrictRPFilter(in family: AddressFamily) -> Bool {
+    guard family == .ipv4 else { return false }
     let modes = ["all", name].compactMap {
       try? KernelParameter.readInteger("net/ipv4/conf/\($0)/rp_filter")
     }

@@ -11,11 +11,14 @@ import Synchronization
 import Timekeeping
 
 /// Performs the I/O for `connections: Handover`. `HandoverPlanner` makes the decisions.
+///
+/// Handover is on by default, so a node that cannot use it logs the reason once and does no further work. At rest, an
+/// active node runs one pass for each check of the `PathVerifier`.
 final class HandoverReconciler: Reconciler {
   enum Key: Hashable, Sendable {
     /// Updates the ``HandoverTable`` of each family, probes the paths, and publishes this node's `HandoverStatus`.
     case tables
-    /// Reads this node's links and open connections.
+    /// Reads this node's open connections.
     case connections
   }
 
@@ -26,14 +29,15 @@ final class HandoverReconciler: Reconciler {
     var hasReadConnections = false
     /// The minimum time between two scans of the conntrack table.
     var minimumScanInterval = Duration.zero
-    /// The MAC address of each Linux bridge on this node. See ``HandoverTable/bridges``.
-    var bridges: [String: MACAddress] = [:]
-    /// This node's addresses on the subnets used for forwarding, or nil until the addresses have been read.
-    var links: [LinkAddress]?
+    /// The last time at which this node stopped announcing the address of an existing Service.
+    var lastWithdrawalTime: ContinuousClock.Instant?
+    /// The network configuration in which a strict reverse path filter was found.
+    var strictlyFilteredNetwork: HandoverLinks?
     /// The links on which the kernel would drop forwarded packets.
     var filteredLinks: [LinkAddress: ConnectionCounter.AddressPair] = [:]
     /// The reason handover forwarding is disabled on this node, or nil if it is active.
     var limitation: HandoverLimitation? = .starting
+    /// The reason why this node cannot have the rules. Changes are not tracked meanwhile.
     var failure: HostRulesFailure?
     var rules = Rules()
   }
@@ -43,32 +47,44 @@ final class HandoverReconciler: Reconciler {
     var tcpPort: UInt16?
   }
 
+  /// What the tables should contain.
+  struct TableContents: Equatable {
+    var policies: [AddressFamily: [IPAddress: HandoverPolicy]] = [:]
+    var probes = HandoverProbes()
+    /// The MAC address of each Linux bridge on this node. See ``HandoverTable/bridges``.
+    var bridges: [String: MACAddress] = [:]
+    /// Whether to keep the previous speaker's rules, because new rules would omit the nodes whose speaker is restarting.
+    var keepsInheritedRules = false
+  }
+
   /// State owned by the ``Key/tables`` worker, which modifies a copy without holding the lock.
   struct Rules {
     /// The Services that this installation may announce from any node.
     var services: [NamespacedName: CoveredService] = [:]
     var announcedServices: Set<NamespacedName> = []
     var peers = HandoverPeers()
-    var probedLinks = ProbedLinks()
+    var verifier = PathVerifier()
     var tables = AddressFamily.allCases.map { HandoverTable(family: $0) }
     /// Whether this process or its predecessor may have created the tables.
-    var tablesMayExist = true
-    /// When to retry after the kernel has rejected the rules.
-    var retryTime: ContinuousClock.Instant?
+    var tablesMayExist = false
+    /// When to retry after the kernel has rejected the rules, and the delay until then.
+    var retry: (time: ContinuousClock.Instant, delay: Duration)?
     // The inputs of the last pass.
     var lastView: SpeakerView?
     var lastPlanner: HandoverPlanner?
+    var interfaces: [NetworkInterface] = []
+    /// Nil until the Services have been loaded.
+    var network: HandoverLinks?
     var serviceAddresses: Set<IPAddress> = []
     var tcpPorts: [IPAddress: UInt16] = [:]
     var heldAddresses = HeldAddresses()
     // The results of the last pass.
-    var policies: [AddressFamily: [IPAddress: HandoverPolicy]] = [:]
-    var probes: (sent: [HandoverProbe], received: [LinkAddress: IPAddress]) = ([], [:])
+    var contents = TableContents()
     var heldAddressBitmap = AddressBitmap([])
-    var publishedStatus: HandoverStatus? = HandoverStatus()
+    var publishedStatus: HandoverStatus?
   }
 
-  private static let checkInterval = Duration.milliseconds(500)
+  private static let maximumRetryDelay = Duration.seconds(600)
   /// The debounce interval for Service changes.
   private static let debounceInterval = Duration.milliseconds(50)
   /// How long the first announcement may wait for the handover rules to be installed.
@@ -83,10 +99,12 @@ final class HandoverReconciler: Reconciler {
   let state = Mutex(State())
   let openConnections: Gauge
   private let forwardedPackets: Counter
-  private let gossip: SpeakerGossip
-  private let core: SpeakerCore
+  let gossip: SpeakerGossip
+  let core: SpeakerCore
   /// Opens once the first rules have been installed, or once installing them has proved impossible.
   private let started = Latch()
+  /// Whether the process has the NET_ADMIN capability.
+  private let isPermitted: Bool
 
   init(
     manager: Manager, nftables: NftablesSupport, gossip: SpeakerGossip, core: SpeakerCore,
@@ -97,23 +115,34 @@ final class HandoverReconciler: Reconciler {
     openConnections = Gauge(label: "metallb_handover_connections", factory: factory)
     forwardedPackets = Counter(label: "metallb_handover_forwarded_packets_total", factory: factory)
     forwardedPackets.increment(by: 0)
+    var rules = Rules()
+    do throws(LinuxError) {
+      let socket = try NetfilterSocket()
+      _ = try socket.generation()
+      for table in rules.tables where try table.exists(socket) { rules.tablesMayExist = true }
+      isPermitted = true
+    } catch {
+      isPermitted = !error.isPermissionDenied
+    }
+    // An empty status keeps a restarting speaker's place in the chains. Without rules, the node has no place to keep.
+    rules.publishedStatus = HandoverStatus()
+    if !rules.tablesMayExist { publish(nil, rules: &rules) }
+    state.withLock { [rules] in $0.rules = rules }
+    guard isPermitted else { return }
+    nftables.dataPlane.pollOccasionally()
     core.serviceChanges.subscribe { [self] service in
+      guard tracksChanges else { return }
       state.withLock { _ = $0.changedServices.insert(service) }
       queue.add(.tables, after: Self.debounceInterval)
     }
-    core.nodeChanges.subscribe { [queue] _ in queue.add(.tables) }
-    nftables.dataPlane.changes.subscribe { [queue] in
-      queue.add(.connections)
-      queue.add(.tables)
-    }
+    core.nodeChanges.subscribe { [self] _ in if tracksChanges { queue.add(.tables) } }
+    nftables.dataPlane.changes.subscribe { [queue] in queue.add(.tables) }
   }
 
   var tablesMayExist: Bool { state.withLock(\.rules.tablesMayExist) }
 
-  var warning: ConfigurationWarning? {
-    state.withLock(\.failure).map {
-      nftables.warning("connection handover is inactive: \($0)", about: "failover.connections")
-    }
+  private var tracksChanges: Bool {
+    nftables.dataPlane.current != nil && state.withLock(\.failure) == nil
   }
 
   func reconcile(_ key: Key) async -> ReconcileResult {
@@ -121,88 +150,114 @@ final class HandoverReconciler: Reconciler {
   }
 
   /// Waits up to one second until the handover rules are installed. These rules forward connections that belong to
-  /// other nodes.
+  /// other nodes. Does not wait for a service proxy that has not responded yet.
   func waitForRules() async throws {
     queue.add(.tables)
-    _ = try await time.withTimeout(Self.startupTimeout) { [started] in
-      try await started.wait()
+    guard isPermitted else { return }
+    _ = try await time.withTimeout(Self.startupTimeout) { [started, nftables] in
+      try await nftables.dataPlane.polled.wait()
+      if nftables.dataPlane.current != nil { try await started.wait() }
     }
   }
 
   private func reconcileTables() async -> ReconcileResult {
     guard let view = core.view else { return .done }
     var rules = state.withLock(\.rules)
-    let isFirstPass = rules.lastView == nil
-    let limitation = await updateRules(&rules, view: view)
-    let previous = state.withLock { [rules] state in
+    let oldNetwork = rules.network
+    let limitation = await updateOrDisable(&rules, view: view)
+    let (previous, failure) = state.withLock { [rules] state in
       state.rules = rules
-      return exchange(&state.limitation, with: limitation)
+      return (exchange(&state.limitation, with: limitation), state.failure)
     }
-    if isFirstPass { queue.add(.connections) }
+    if rules.network != oldNetwork {
+      if oldNetwork == nil { queue.add(.connections) } else { scheduleScan() }
+    }
     if limitation != .starting { started.open() }
-    if limitation != previous {
-      logger.log(
-        level: limitation == nil ? .info : .warning,
-        limitation == nil
+    if limitation != previous, limitation != .starting {
+      let reason = failure?.description ?? limitation?.rawValue
+      logger.info(
+        reason == nil
           ? "connection handover is active" : "connection handover is not active on this node",
-        metadata: limitation.map { [LogKey.reason: "\($0.rawValue)"] })
+        metadata: reason.map { [LogKey.reason: "\($0)"] })
     }
-    return .requeue(after: Self.checkInterval)
+    if let retry = rules.retry { return .requeue(after: max(retry.time - time.now, .zero)) }
+    guard rules.lastPlanner != nil else { return .done }
+    let untilCheck = rules.verifier.timeUntilCheck(now: time.now)
+    return .requeue(
+      after: rules.peers.hasPendingTimeout
+        ? min(untilCheck, PathVerifier.intervals.lowerBound) : untilCheck)
+  }
+
+  /// Returns the reason forwarding is disabled, or nil if it is active.
+  private func updateOrDisable(_ rules: inout Rules, view: SpeakerView) async
+    -> HandoverLimitation?
+  {
+    let dataPlane = nftables.dataPlane.current
+    if let failure = isPermitted ? dataPlane?.handoverFailure : .permissionDenied {
+      return await disable(&rules, dueTo: failure)
+    }
+    guard dataPlane != nil else { return .starting }
+    let retry = exchange(&rules.retry, with: nil)
+    if let retry, time.now < retry.time {
+      rules.retry = retry
+      return state.withLock(\.limitation)
+    }
+    state.withLock { $0.failure = nil }
+    do {
+      return try await updateRules(&rules, view: view)
+    } catch {
+      guard let error = error as? LinuxError else { return .starting }
+      let limitation = await disable(&rules, dueTo: HostRulesFailure(error))
+      let delay =
+        retry.map { min($0.delay * 2, Self.maximumRetryDelay) } ?? NftablesSupport.retryInterval
+      rules.retry = (time.now + delay, delay)
+      return limitation
+    }
   }
 
   /// Updates the tables and this node's gossip metadata. Returns the reason forwarding is disabled, or nil if it is
   /// active.
-  private func updateRules(_ rules: inout Rules, view: SpeakerView) async
+  private func updateRules(_ rules: inout Rules, view: SpeakerView) async throws
     -> HandoverLimitation?
   {
-    let dataPlane = nftables.dataPlane.current
-    let (hasReadConnections, links, failure) = state.withLock {
-      ($0.hasReadConnections, $0.links, $0.failure)
-    }
     if rules.lastView == nil { rules.peers = HandoverPeers(awaiting: expectedPeers(in: view)) }
     let limitation = updatePeers(&rules.peers, view: view)
-    updateServices(&rules, view: view)
-    if let failure = dataPlane?.handoverFailure {
-      return await disable(&rules, dueTo: failure)
-    }
-    if let failure, let retryTime = rules.retryTime, time.now < retryTime {
-      return failure.handoverLimitation
-    }
-    guard dataPlane != nil, let links else { return .starting }
+    try await updateServicesAndLinks(&rules, view: view)
     if let limitation {
-      // Keep this node's handover status published, so that handover starts on all nodes as soon as the last upstream
-      // speaker has been replaced.
+      publish(nil, rules: &rules)
       await removeTables(&rules)
+      (rules.lastPlanner, rules.contents, rules.verifier) = (nil, TableContents(), PathVerifier())
       return limitation
     }
 
-    let held = state.withLock(\.heldAddresses)
+    let (held, hasReadConnections, filtered) = state.withLock {
+      ($0.heldAddresses, $0.hasReadConnections, Set($0.filteredLinks.keys))
+    }
     if held != rules.heldAddresses {
       (rules.heldAddresses, rules.heldAddressBitmap) = (held, AddressBitmap(held.all))
     }
+    let links = rules.network?.links ?? []
+    let failedLinks = rules.verifier.failedLinks.union(filtered).intersection(links)
     let planner = HandoverPlanner(
-      localNode: view.node, localLinks: links, held: rules.heldAddressBitmap, peers: rules.peers)
-    if planner != rules.lastPlanner {
-      rules.lastPlanner = planner
-      rules.policies = Dictionary(grouping: rules.serviceAddresses, by: \.family)
+      localNode: view.node, localLinks: links, failedLinks: failedLinks,
+      held: rules.heldAddressBitmap, peers: rules.peers)
+    var contents = rules.contents
+    if exchange(&rules.lastPlanner, with: planner) != planner {
+      contents.policies = Dictionary(grouping: rules.serviceAddresses, by: \.family)
         .mapValues { planner.policies(for: $0) }
-      rules.probes = planner.probes(for: rules.tcpPorts)
+      contents.probes = planner.probes(for: rules.tcpPorts)
     }
-    do {
-      try await writeTables(&rules)
-    } catch {
-      rules.retryTime = time.now + NftablesSupport.retryInterval
-      return await disable(
-        &rules, dueTo: (error as? LinuxError).map { HostRulesFailure($0) })
-    }
-    setFailure(nil)
+    contents.bridges = rules.interfaces.bridgeMACAddresses
+    contents.keepsInheritedRules = rules.peers.isAwaitingPeers
+    try await write(contents, rules: &rules)
     started.open()
     guard hasReadConnections else { return .starting }
     // Other nodes may forward packets through this node from now on.
     var status = HandoverStatus(
       links: links, addresses: rules.heldAddressBitmap, revision: rules.peers.rejoinCount)
-    status.unverifiedLinks = Set(links).subtracting(rules.probedLinks.all(now: time.now))
-      .union(state.withLock { Set($0.filteredLinks.keys) })
+    status.failedLinks = failedLinks
+    status.unverifiedLinks = Set(links).subtracting(rules.verifier.verifiedLinks)
+      .union(planner.unusableLinks)
     publish(status, rules: &rules)
     return nil
   }
@@ -212,99 +267,38 @@ final class HandoverReconciler: Reconciler {
     core.submit(.handoverStatus(status))
   }
 
-  /// Returns the other nodes whose speaker is running or about to start.
-  private func expectedPeers(in view: SpeakerView) -> Set<String> {
-    let starting = (nftables.informers.speakerPods?.all ?? []).filter { !$0.isReady }
-      .compactMap { $0.spec?.nodeName }.filter { view.cluster.nodes[$0]?.isReady == true }
-    return view.cluster.members.union(starting).subtracting([view.node])
-  }
-
-  /// Updates the peers from gossip. Returns the reason handover is unavailable cluster-wide, or nil if it is available.
-  private func updatePeers(_ peers: inout HandoverPeers, view: SpeakerView) -> HandoverLimitation? {
-    guard gossip.members != nil else { return .noGossip }
-    let others = view.cluster.nodes.filter { $0.key != view.node }
-    peers.update(others, now: time.now)
-    let hasUpstreamSpeakers = others.values.contains {
-      $0.metadata == nil && [.alive, .suspected, .speakerDown].contains($0.gossip)
-    }
-    return hasUpstreamSpeakers ? .upstreamSpeakers : nil
-  }
-
-  /// Updates `rules` with the changed Services and the current view.
-  private func updateServices(_ rules: inout Rules, view: SpeakerView) {
-    var keys = state.withLock { exchange(&$0.changedServices, with: []) }
-    if view.configuration != rules.lastView?.configuration {
-      keys.formUnion(nftables.informers.readableServices)
-    }
-    var hasChanges = view != rules.lastView
-    for key in keys {
-      let service = core.read { machine -> CoveredService? in
-        let addresses = machine.announceableAddresses(of: key)
-        guard !addresses.isEmpty else { return nil }
-        return CoveredService(
-          addresses: addresses, tcpPort: machine.snapshot(of: key).info?.ports.tcp)
-      }
-      let isAnnounced = service != nil && core.isAnnounced(key)
-      guard rules.services[key] != service || rules.announcedServices.contains(key) != isAnnounced
-      else {
-        continue
-      }
-      hasChanges = true
-      rules.services[key] = service
-      if isAnnounced {
-        rules.announcedServices.insert(key)
-      } else {
-        rules.announcedServices.remove(key)
-      }
-    }
-    guard hasChanges else { return }
-    let services = rules.services
-    rules.lastView = view
-    rules.lastPlanner = nil
-    // Exclude node addresses, because they never move and also receive non-Service traffic.
-    rules.serviceAddresses = Set(services.values.flatMap(\.addresses))
-      .filter { view.cluster.nodeAddresses[$0] == nil }
-    rules.tcpPorts = [:]
-    for service in services.values {
-      for address in service.addresses where rules.serviceAddresses.contains(address) {
-        if let port = service.tcpPort { rules.tcpPorts[address] = port }
-      }
-    }
-    let addresses = Set(rules.announcedServices.flatMap { services[$0]?.addresses ?? [] })
-    let (isDraining, pause) = state.withLock { state in
-      state.heldAddresses.setAnnounced(addresses, now: time.now)
-      return (state.heldAddresses.isDraining, state.minimumScanInterval)
-    }
-    if isDraining { queue.add(.connections, after: max(Self.drainingScanInterval, pause)) }
-  }
-
-  private func writeTables(_ rules: inout Rules) async throws {
+  /// Updates the tables if their contents have changed, and performs a check of the `PathVerifier` if it is due.
+  private func write(_ contents: TableContents, rules: inout Rules) async throws {
+    let now = time.now
+    rules.verifier.update(
+      contents.probes, isDisrupted: rules.peers.mayBeOutdated || rules.peers.isAwaitingPeers,
+      now: now)
+    let isCheck = rules.verifier.timeUntilCheck(now: now) == .zero
+    guard exchange(&rules.contents, with: contents) != contents || isCheck else { return }
     rules.tablesMayExist = true
-    let (now, policies, awaitsPeers) = (time.now, rules.policies, rules.peers.isAwaitingPeers)
-    let (bridges, probes) = (state.withLock(\.bridges), rules.probes)
     let (tables, results, probeCounts) = try await nftables.run { [old = rules.tables] in
       let socket = try NetfilterSocket()
       var (tables, results) = (old, [HandoverTable.UpdateResult]())
       var probeCounts: [LinkAddress: UInt64] = [:]
-      for probe in probes.sent { probe.send() }
+      for probe in contents.probes.sent where isCheck { probe.send() }
       for index in tables.indices {
         let family = tables[index].family
-        tables[index].probeDestinations = probes.received.filter { $0.value.family == family }
-        probeCounts.merge(try tables[index].probeCounts(socket)) { $1 }
-        // Keep the previous speaker's rules while other speakers are restarting, because new rules would omit their
-        // nodes.
-        if awaitsPeers, tables[index].hasInheritedRules(socket) {
-          results.append(HandoverTable.UpdateResult())
-          continue
+        tables[index].probeDestinations = contents.probes.destinations.filter {
+          $0.value.family == family
         }
-        tables[index].bridges = bridges
-        let policies = policies[family] ?? [:]
-        results.append(try tables[index].update(policies, through: socket, now: now))
+        if contents.keepsInheritedRules, tables[index].hasInheritedRules(socket) {
+          results.append(HandoverTable.UpdateResult())
+        } else {
+          tables[index].bridges = contents.bridges
+          let policies = contents.policies[family] ?? [:]
+          results.append(try tables[index].update(policies, through: socket, now: now))
+        }
+        if isCheck { probeCounts.merge(try tables[index].probeCounts(socket)) { $1 } }
       }
       return (tables, results, probeCounts)
     }
     rules.tables = tables
-    rules.probedLinks.record(probeCounts, now: now)
+    if isCheck { rules.verifier.record(probeCounts, now: now) }
     for (table, result) in zip(tables, results) {
       forwardedPackets.increment(by: result.forwardedPackets)
       if result.wasRestored {
@@ -314,13 +308,14 @@ final class HandoverReconciler: Reconciler {
   }
 
   /// Withdraws this node's handover status, so that other nodes stop forwarding to it, and removes its rules.
-  private func disable(
-    _ rules: inout Rules, dueTo failure: HostRulesFailure?
-  ) async -> HandoverLimitation {
+  private func disable(_ rules: inout Rules, dueTo failure: HostRulesFailure) async
+    -> HandoverLimitation
+  {
     publish(nil, rules: &rules)
     await removeTables(&rules)
-    setFailure(failure)
-    return failure?.handoverLimitation ?? .kernelUnsupported
+    rules = Rules()
+    state.withLock { $0 = State(limitation: $0.limitation, failure: failure) }
+    return failure.handoverLimitation
   }
 
   /// Removes the tables. Call this only after the reconciler has stopped.
@@ -333,15 +328,8 @@ final class HandoverReconciler: Reconciler {
     guard exchange(&rules.tablesMayExist, with: false) else { return }
     rules.tables = Rules().tables
     for table in rules.tables {
-      try? await nftables.run { try NetfilterSocket().commit(table.removalTransaction) }
+      await nftables.removeTable(HandoverTable.name, family: table.netfilterFamily)
     }
-  }
-
-  private func setFailure(_ failure: HostRulesFailure?) {
-    guard state.withLock({ exchange(&$0.failure, with: failure) }) != failure else {
-      return
-    }
-    core.configurationChecks.send(())
   }
 
   /// Returns the connection handover details for a user's query.
@@ -361,7 +349,7 @@ final class HandoverReconciler: Reconciler {
     // the query is about a single Service, because a conntrack scan can take seconds. Without a probe, the service
     // proxy may be bypassing conntrack.
     let isProbed = state.withLock {
-      $0.rules.tcpPorts.isEmpty || !$0.rules.probedLinks.all(now: time.now).isEmpty
+      $0.rules.tcpPorts.isEmpty || !$0.rules.verifier.verifiedLinks.isEmpty
     }
     let connections =
       limitation == .starting || service != nil || !isProbed ? nil : try? await countConnections()

@@ -20,10 +20,11 @@ import NetworkAddresses
 /// The rules apply only to the addresses in the sets. Set elements expire unless a speaker renews them.
 struct HandoverTable: Sendable {
   static let name = "metallb-handover"
-  /// Renewals are rare, because each transaction makes a running `iptables-save` start over.
-  static let renewalInterval = Duration.seconds(20)
+  /// Renewals are rare, because each transaction makes a running `iptables-save` start over. At rest, every second
+  /// check of the `PathVerifier` renews the elements.
+  static let renewalInterval = Duration.seconds(55)
   /// The rules outlast `OwnershipTiming.restartTimeout`, even if the speaker stops just before a renewal.
-  static let defaultElementLifetime = Duration.seconds(60)
+  static let defaultElementLifetime = Duration.seconds(120)
   private static let counterName = "forwarded"
   private static let addressSetName = "addresses"
   private static let policyMapName = "policies"
@@ -73,7 +74,12 @@ struct HandoverTable: Sendable {
     self.elementLifetime = elementLifetime
   }
 
-  var netfilterFamily: NetfilterFamily { family == .ipv4 ? .ip : .ip6 }
+  var netfilterFamily: NetfilterFamily { NetfilterFamily(family) }
+
+  /// Returns whether the kernel has the table.
+  func exists(_ socket: borrowing NetfilterSocket) throws(LinuxError) -> Bool {
+    try socket.packetCount(of: Self.counterName, in: Self.name, family: netfilterFamily) != nil
+  }
 
   /// Returns whether the kernel still has the previous speaker's table with unexpired elements.
   func hasInheritedRules(_ socket: borrowing NetfilterSocket) -> Bool {
@@ -132,14 +138,6 @@ struct HandoverTable: Sendable {
     "probes-\(String(destination.number, radix: 16))"
   }
 
-  /// The transaction that removes the table, whether or not it exists.
-  var removalTransaction: NetfilterTransaction {
-    var transaction = NetfilterTransaction(table: Self.name, family: netfilterFamily)
-    transaction.addTable()
-    transaction.deleteTable()
-    return transaction
-  }
-
   // MARK: Transactions
 
   /// Builds the transaction that applies the policies, and updates `contents` as if it had already been committed.
@@ -187,11 +185,10 @@ struct HandoverTable: Sendable {
 
   /// Replaces any existing table with one that has no addresses. Returns the number of rules in the new table.
   private func createTable(in transaction: inout NetfilterTransaction) -> Int {
-    transaction.addTable()
-    transaction.deleteTable()
+    transaction = .removing(table: Self.name, family: netfilterFamily)
     transaction.addTable()
     transaction.addCounter(Self.counterName)
-    let key: [NetfilterSet.KeyField] = [family == .ipv4 ? .ipv4Address : .ipv6Address]
+    let key: [NetfilterSet.KeyField] = [.address(family)]
     transaction.add(
       NetfilterSet(name: Self.addressSetName, keyFields: key, timeout: elementLifetime))
     transaction.add(
@@ -208,11 +205,10 @@ struct HandoverTable: Sendable {
     var countProbes: [Rule] = []
     for address in probeDestinations.values {
       transaction.addCounter(Self.probeCounterName(address))
-      let port = withUnsafeBytes(of: HandoverProbe.sourcePort.bigEndian) { Array($0) }
       countProbes.append(
         NetfilterExpression.isInvalidConnection + matchClearTCPFlags(Self.syn) + [
           destination, .compare(address.bytes), .load(.transportHeader(offset: 0, length: 2)),
-          .compare(port),
+          .compare(HandoverProbe.sourcePort.bigEndianBytes),
           .incrementCounter(Self.probeCounterName(address)), .verdict(.drop),
         ])
     }
@@ -321,14 +317,5 @@ extension [NetworkInterface] {
   /// The MAC address of each Linux bridge, keyed by interface name. See ``HandoverTable/bridges``.
   var bridgeMACAddresses: [String: MACAddress] {
     filter { $0.kind == "bridge" }.reduce(into: [:]) { $0[$1.name] = $1.macAddress }
-  }
-}
-
-extension NetfilterTransaction {
-  /// Adds a chain with its rules, and returns the number of rules.
-  mutating func add(_ chain: NetfilterChain, rules: [[NetfilterExpression]]) -> Int {
-    add(chain)
-    for rule in rules { addRule(rule, to: chain.name) }
-    return rules.count
   }
 }

@@ -84,7 +84,7 @@ struct ReturnPathTable: Sendable, Equatable {
     transaction.addTable()
     transaction.deleteTable()
     if !paths.isEmpty { transaction.addTable() }
-    for (chain, rules) in chains { _ = transaction.add(chain, rules: rules) }
+    for (chain, rules) in chains { transaction.add(chain, rules: rules) }
     return transaction
   }
 
