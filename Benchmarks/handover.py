@@ -48,7 +48,7 @@ def measure(lab, pairs):
     for pair in range(pairs):
         # Alternating the order cancels drift and halves the number of speaker restarts.
         for is_enabled in (True, False) if pair % 2 else (False, True):
-            installation.set_extensions(failover={"connections": "Handover", "detection": "Fast"} if is_enabled else None)
+            installation.set_extensions(failover={"connections": "Handover" if is_enabled else "Reset"})
             lab.wait_for_routes(addresses)
             time.sleep(5)
             for address in addresses:

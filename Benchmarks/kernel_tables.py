@@ -19,7 +19,7 @@ SERVICES = 10
 CHANGES = 50
 STARTUP_TIMEOUT = 300
 # The speaker reads conntrack and nftables only for these features.
-HOST_RULES = ["env", "METALLB_ICMP_REPLIES=Enabled", "METALLB_CONNECTION_HANDOVER=Enabled"]
+HOST_RULES = ["env", "METALLB_ICMP_REPLIES=Enabled"]
 
 # Adds the entries with the given numbers to a table of the current network namespace.
 Fill = Callable[[range], None]

@@ -185,7 +185,6 @@ class Cluster:
             return self.plane.start(name, [*command, "--webhook-mode=disabled", f"--health-probe-port=1747{number}"], env)
         address = f"198.51.100.1{number}"
         env |= {"METALLB_NODE_NAME": f"node-{number}", "METALLB_HOST": address} | gossip_environment(address)
-        env["METALLB_CONNECTION_HANDOVER"] = "Enabled"
         return self.plane.start(name, command, env, host=name)
 
     def supervise(self):

@@ -22,6 +22,8 @@ from harness.waiting import wait_until
 EXAMPLE_RANGE = "192.0.2.240-192.0.2.250"
 # The `spec.extensions` that we recommend for production.
 PRODUCTION = yaml.safe_load((ROOT / "samples/metallb-production.yaml").read_text())["spec"]["extensions"]
+# The `spec.extensions` for tests that detect a move by its resets, which connection handover would prevent.
+WITHOUT_HANDOVER = {"failover": {"connections": "Reset"}}
 # The webhooks reject the deletion of an object that an earlier kind in this list refers to.
 CONFIGURATION_KINDS = [
     "L2Advertisement",

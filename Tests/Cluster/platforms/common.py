@@ -3,6 +3,7 @@
 import contextlib
 import functools
 import json
+import re
 
 from harness import NAMESPACE
 from harness.api import API_ERRORS, LOAD_BALANCER_SPEC, metallb_object, new_object
@@ -10,7 +11,7 @@ from harness.commands import CommandError, run
 from harness.traffic import connect, ip_version
 from harness.waiting import wait_until
 
-FEATURES = "METALLB_ICMP_REPLIES=Enabled METALLB_RETURN_PATHS=Enabled METALLB_CONNECTION_HANDOVER=Enabled"
+FEATURES = "METALLB_ICMP_REPLIES=Enabled METALLB_RETURN_PATHS=Enabled"
 CONTROLLER = f"metallb controller --namespace {NAMESPACE} --webhook-mode disabled --port 9121 --health-probe-port 17473"
 NODE_1 = {"matchLabels": {"kubernetes.io/hostname": "node-1"}}
 
@@ -21,6 +22,12 @@ eventually = functools.partial(wait_until, timeout=300, interval=0.5, tolerating
 def speaker_command(node, address):
     gossip = f"--ml-labels component=speaker --ml-bindaddr {address} --ml-secret-key-path gossip"
     return f"metallb speaker --namespace {NAMESPACE} --node-name {node} --pod-name {node} {gossip}"
+
+
+def has_received_probes(ruleset):
+    """Returns whether the output of `nft list` shows that the probes of connection handover arrive on every link."""
+    counts = re.findall(r"counter probes-\w+ {\s+packets (\d+)", ruleset)
+    return counts and all(int(count) > 1 for count in counts)
 
 
 def advertise(api, name, **spec):

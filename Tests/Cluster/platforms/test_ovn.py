@@ -18,7 +18,15 @@ from harness.faults import changed, excluded, filtering
 from harness.network import on
 from harness.traffic import connect
 from platforms import common
-from platforms.common import advertise, cached_mac, create_service, eventually, exchange, wait_for_icmp_replies
+from platforms.common import (
+    advertise,
+    cached_mac,
+    create_service,
+    eventually,
+    exchange,
+    has_received_probes,
+    wait_for_icmp_replies,
+)
 
 ROUTER = "192.168.0.1"
 SECOND_ROUTER = "192.168.1.1"
@@ -250,13 +258,17 @@ def test_handover_and_return_path_on_br_ex_need_local_gateway_mode(control_plane
 
     api = control_plane.api
     with return_path(api, "web", ROUTER), contextlib.ExitStack() as cleanup:
-        for feature in "handover", "Service traffic of br-ex":
-            eventually(lambda: asks_for_local_mode(api, feature), f"there is a warning about {feature}")
+        eventually(lambda: asks_for_local_mode(api, "Service traffic of br-ex"), "there is a warning about the return path")
+        # Handover is on by default, so it stays inactive without a warning.
+        assert not asks_for_local_mode(api, "handover")
+        assert not any("metallb-handover" in on(node.name, "nft list tables") for node in nodes)
         cleanup.enter_context(changed(set_gateway_mode, "local", "shared"))
         eventually(lambda: not asks_for_local_mode(api), "the warnings are gone")
         rule = f"dup to {nodes[0].address}"
         for node in nodes[1:]:
             eventually(lambda: rule in on(node.name, "nft list table ip metallb-handover"), f"{node.name} forwards packets")
+        for node in nodes:
+            eventually(lambda: has_received_probes(on(node.name, "nft list counters")), f"probes reach {node.name}", 30)
         connection = cleanup.enter_context(connect(WEB, 80, 30))
         assert exchange(connection) == "node-1"
         with excluded(control_plane, "node-1"):

@@ -12,7 +12,7 @@ from harness.waiting import wait_until
 
 pytestmark = pytest.mark.release
 
-EXTENSIONS = {"returnPaths": {"mode": "Enabled"}, "icmpReplies": "Enabled", "failover": {"connections": "Handover"}}
+EXTENSIONS = {"returnPaths": {"mode": "Enabled"}, "icmpReplies": "Enabled"}
 # The Services are named after their external traffic policy.
 SERVICES = ["cluster", "local"]
 

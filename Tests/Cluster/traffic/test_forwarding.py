@@ -8,7 +8,7 @@ import pytest
 
 from harness import NAMESPACE, faults
 from harness.faults import SECOND_ADDRESS
-from harness.installation import advertised_pool
+from harness.installation import WITHOUT_HANDOVER, advertised_pool
 from harness.traffic import Requests, Streams, fetch, wait_until_serving
 from harness.waiting import seconds_until, wait_until
 
@@ -40,6 +40,7 @@ def test_new_speakers_do_not_wait_for_a_proxy_without_a_health_port(lab, service
         assert seconds_until(lambda: fetch(services.address, as_new_client=True), "the new speakers reply") < 15
 
 
+@pytest.mark.extensions(**WITHOUT_HANDOVER)
 def test_a_broken_service_does_not_move_another_service(lab, installation, services):
     with Streams(services.layer2) as streams:
         installation.expose("broken", "layer2", ports=[{"port": 80, "targetPort": 9}])
@@ -66,6 +67,7 @@ def test_an_address_returns_to_a_node_only_after_its_proxy(lab, services):
     assert seconds_until(lambda: lab.responders(services.address) == {node}, "the address returns") < 35
 
 
+@pytest.mark.extensions(**WITHOUT_HANDOVER)
 def test_a_working_node_that_is_briefly_network_unavailable_keeps_its_connections(lab, services):
     with Streams(services.layer2) as streams:
         for node in lab.nodes:

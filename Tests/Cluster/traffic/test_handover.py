@@ -1,4 +1,4 @@
-"""With connection handover, open connections survive when their traffic moves to another node."""
+"""By default, open connections survive when their traffic moves to another node."""
 
 import contextlib
 import ipaddress
@@ -11,10 +11,12 @@ import pytest
 
 from harness import faults
 from harness.commands import attempt, run
+from harness.installation import WITHOUT_HANDOVER
 from harness.traffic import Requests, Streams, ip_keyword, ip_version, wait_until_serving
 from harness.waiting import seconds_until, wait_until
 
-pytestmark = [pytest.mark.release, pytest.mark.extensions(failover={"connections": "Handover", "detection": "Fast"})]
+pytestmark = pytest.mark.release
+with_fast_detection = pytest.mark.extensions(failover={"detection": "Fast"})
 IPTABLES = pytest.mark.lab(arguments=("--proxy", "iptables"))
 in_both_proxy_modes = pytest.mark.parametrize("proxy", ["nftables", pytest.param("iptables", marks=IPTABLES)])
 
@@ -42,6 +44,13 @@ def cached_owners(lab, services):
     return set(map(lab.cached_owner, services.layer2))
 
 
+def seconds_until_reset(streams, count):
+    """Returns 30 or more if a stream stalls."""
+    start = time.monotonic()
+    assert streams.broken(patience=30).total() == count
+    return time.monotonic() - start
+
+
 @contextlib.contextmanager
 def drained(lab, services):
     """Moves all traffic off the owner, and back at the end of the block."""
@@ -62,14 +71,23 @@ def services(installation, policy):
     return services
 
 
-@pytest.mark.extensions()
+@pytest.mark.extensions(**WITHOUT_HANDOVER)
 def test_without_handover_a_drain_resets_the_connections_of_the_node(lab, installation):
     services = installation.serve("Local")
     with Streams(services.layer2, 20) as streams, drained(lab, services):
         assert streams.broken() == dict.fromkeys(services.layer2, 20)
 
 
-@pytest.mark.extensions(failover={"connections": "Handover"})
+def test_behind_an_anti_spoofing_filter_a_drain_resets_connections_instead_of_stalling_them(lab, installation):
+    with faults.anti_spoofing(lab):
+        services = installation.serve("Local")
+        time.sleep(12)  # A path fails after 10 s without a probe.
+        with Streams(services.layer2, 20) as streams, drained(lab, services):
+            assert seconds_until_reset(streams, 40) < 10
+        assert not is_covered("web") and not is_covered("routed")
+    wait_until(lambda: is_covered("web"), "handover covers the Service", interval=3)
+
+
 @pytest.mark.parametrize(
     "policy", [pytest.param("Cluster", marks=pytest.mark.ci), "Local", pytest.param("Cluster", marks=IPTABLES, id="iptables")]
 )
@@ -90,6 +108,7 @@ def test_a_drain_and_the_return_of_the_node_reset_no_connection(lab, services):
         assert during.broken() == {}
 
 
+@with_fast_detection
 @in_both_proxy_modes
 def test_connections_survive_when_the_owner_is_wrongly_declared_dead(lab, services, proxy):
     delays = []
@@ -122,11 +141,23 @@ def test_connections_survive_a_move_to_a_node_with_time_wait_entries_for_their_p
 def test_connections_survive_a_speaker_that_stops_for_longer_than_its_rules_last(lab, installation, services):
     with Streams(services.addresses, slow=True) as streams, faults.without_scheduler(lab):
         installation.delete_speakers(services.owner)
-        time.sleep(70)
+        time.sleep(130)
         assert services.owner not in cached_owners(lab, services)
         assert streams.broken() == {}
 
 
+def test_connections_do_not_wait_for_a_node_that_has_shut_down(lab, services):
+    with Streams(services.layer2, 20) as streams, faults.shut_down(lab, services.owner):
+        wait_until(lambda: services.owner not in cached_owners(lab, services), "the addresses leave")
+        wait_until(lambda: not lab.processes(services.owner, "speaker"), "the speaker exits")
+        with faults.isolated(lab, services.owner):
+            # A node that disappears without notice keeps its place for 13 s.
+            assert (seconds := seconds_until_reset(streams, 40)) < 8
+            print(f"the connections were reset after {seconds:.1f} s")
+    lab.wait_for_default_owner(services.address)
+
+
+@with_fast_detection
 @in_both_proxy_modes
 def test_a_dead_node_takes_only_its_own_connections_with_it(lab, services, proxy):
     node = lab.nodes[0]
@@ -147,7 +178,7 @@ def test_handover_is_not_reported_while_a_node_bypasses_netfilter(lab, services)
         for address in services.addresses
     ]
     with faults.filtering(lab.netns(node), "ingress device eth0", *rules, family="netdev"):
-        wait_until(lambda: not is_covered("web") and held_connections(node) is None, "the reports change", 40, interval=3)
+        wait_until(lambda: not is_covered("web") and held_connections(node) is None, "the reports change", 120, interval=3)
 
 
 @pytest.mark.parametrize(
@@ -166,14 +197,15 @@ def test_the_report_matches_the_effect_of_an_ipv6_reverse_path_filter(lab, servi
             lab, "client", "route", f"{address} via fe80::a{number} dev {interface} src {source} metric {number}"
         )
 
-    with faults.second_network(lab), faults.address_on(lab, "client", f"{source}/128 nodad"), contextlib.ExitStack() as stack:
+    with faults.filtering_on_nodes(lab, "prerouting", *rules, priority=10), contextlib.ExitStack() as stack:
+        stack.enter_context(faults.second_network(lab))
+        stack.enter_context(faults.address_on(lab, "client", f"{source}/128 nodad"))
         for number, host in enumerate(["client", *lab.nodes]):
             stack.enter_context(faults.ip_entry(lab, host, "address", f"fe80::a{number}/64 dev {interface} nodad"))
         for node in lab.nodes:
             stack.enter_context(faults.ip_entry(lab, node, "route", f"{source} via fe80::a0 dev {interface}"))
-            stack.enter_context(faults.filtering(lab.netns(node), "prerouting", *rules, priority=10))
         with through_node(2), Streams([address]) as streams:
-            time.sleep(20)  # The speakers look up their clients every 15 s.
+            time.sleep(35)  # With a strict filter, the speakers look up their clients every 30 s.
             assert streams.broken() == {}
             with through_node(1):
                 time.sleep(1)
@@ -208,10 +240,18 @@ def test_downloads_complete_over_a_path_with_a_smaller_mtu(lab, services, proxy)
 
 
 def test_a_rolling_update_of_local_pods_loses_no_request(lab, installation, services):
+    """The BGP Service has a UDP port, and the layer 2 Service shares its addresses with a UDP Service."""
     layer2, routed = installation.serve_from_two_nodes()
+    quic = {"name": "quic", "protocol": "UDP", "port": 443}
+    lab.api.patch("Service", "rolling-bgp", spec={"ports": [*lab.api.get("Service", "rolling-bgp")["spec"]["ports"], quic]})
+    installation.create_service("quic", "layer2", "Local", app="rolling", ports=[quic])
+    sharing = {"metallb.io/allow-shared-ip": "rolling", "metallb.io/loadBalancerIPs": ",".join(layer2)}
+    for name in "rolling-layer2", "quic":
+        lab.api.patch("Service", name, metadata={"annotations": sharing})
+    wait_until(lambda: lab.api.wait_for_addresses("quic") == layer2, "the Services share their addresses")
     lab.wait_for_routes(routed, 2)
     wait_until_serving(layer2 + routed)
     time.sleep(5)
     with Requests(layer2 + routed, rate=40, connect_timeout=30, timeout=10, duration=1) as requests:
         installation.replace_both_pods()
-    assert requests.failures() == []
+    assert requests.failures() == [], f"of {requests.count} requests"

@@ -180,14 +180,19 @@ class Cluster(contextlib.ExitStack):
     def without_stray_packets(self):
         """Drops the client's packets that the service proxy does not translate, such as a late FIN from an earlier test.
 
-        A node's kernel would route them onward, and resolve the Service's address for that.
+        A node's kernel would route them onward, and resolve the Service's address for that. Connection handover would
+        forward them to another node.
         """
         rules = [
             f"{ip_keyword(client)} saddr {client} {ip_keyword(address)} daddr {address} drop"
             for client, address in itertools.product(client_addresses(), self.addresses)
             if ip_keyword(client) == ip_keyword(address)
         ]
-        with faults.filtering_on_nodes(self.lab, "forward", *rules):
+        unknown = [f"ct state invalid,new tcp flags & syn == 0 {rule}" for rule in rules]
+        with (
+            faults.filtering_on_nodes(self.lab, "forward", *rules),
+            faults.filtering_on_nodes(self.lab, "prerouting", *unknown, priority=-160),
+        ):
             time.sleep(RESOLUTION_SECONDS)
             yield
 
@@ -206,11 +211,10 @@ class Cluster(contextlib.ExitStack):
         # The service proxy rewrites the destination of an ordinary socket before a capture sees the packet.
         rules = [f"{ip_keyword(address)} daddr {address} counter" for address in self.addresses]
         rules += [f"{SYN} tcp dport {port} counter" for port in ports]
-        if lab.api.get("MetalLB", "metallb").get("spec", {}).get("extensions") == PRODUCTION:
-            # Connection handover verifies its paths with TCP resets from port 1, which open no connection.
-            # In a filter, `tcp[...]` matches only IPv4.
-            expression += " and not (tcp src port 1 and ((ip and tcp[13] & 4 != 0) or (ip6 and ip6[53] & 4 != 0)))"
-            rules.insert(0, "tcp sport 1 tcp flags rst accept")
+        # Connection handover verifies its paths with TCP resets from port 1, which open no connection.
+        # In a filter, `tcp[...]` matches only IPv4.
+        expression += " and not (tcp src port 1 and ((ip and tcp[13] & 4 != 0) or (ip6 and ip6[53] & 4 != 0)))"
+        rules.insert(0, "tcp sport 1 tcp flags rst accept")
         with self.without_stray_packets(), self.unaffected(), contextlib.ExitStack() as stack:
             captures = {node: stack.enter_context(lab.capturing(node, "-i", "any", expression)) for node in lab.nodes}
             tables = stack.enter_context(faults.filtering_on_nodes(lab, "output", *rules))

@@ -16,7 +16,7 @@ import yaml
 
 from harness import ROOT, faults
 from harness.commands import Background, network_namespace, run
-from harness.installation import Installation
+from harness.installation import WITHOUT_HANDOVER, Installation
 from harness.network import bring_up
 from harness.routers import FRR, ROUTERS
 from harness.traffic import connect, repeating, wait_until_serving
@@ -41,7 +41,7 @@ def with_router(package):
 
 def set_up(lab, cleanup):
     """Creates the Services and the remote client, and routes the traffic between them through the virtual addresses."""
-    installation = Installation(lab)
+    installation = Installation(lab, extensions=WITHOUT_HANDOVER)
     services = installation.serve()
     namespace = lab.netns("remote").rpartition("/")[2]
     run(f"ip netns add {namespace}")

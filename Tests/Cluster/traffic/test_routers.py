@@ -16,7 +16,7 @@ import yaml
 
 from harness import ROOT, faults
 from harness.api import metallb_object
-from harness.installation import Installation
+from harness.installation import WITHOUT_HANDOVER, Installation
 from harness.routers import ROUTERS, SAMPLES
 from harness.traffic import Requests, Streams, connects, ip_version, repeating, wait_until_serving
 from harness.waiting import wait_until, wait_until_empty
@@ -40,7 +40,7 @@ class Network:
 
     def __init__(self, lab, cleanup):
         self.lab = lab
-        self.installation = Installation(lab)
+        self.installation = Installation(lab, extensions=WITHOUT_HANDOVER)
         self.routers = [kind(lab, cleanup, name, number) for number, (name, kind) in enumerate(ROUTERS.items(), 5)]
         self.installation.create_bgp_pool()
         self.installation.deploy()

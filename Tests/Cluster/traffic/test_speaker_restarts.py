@@ -10,13 +10,15 @@ import yaml
 from harness import NAMESPACE, faults
 from harness.api import new_object
 from harness.commands import Background, attempt, run
+from harness.installation import WITHOUT_HANDOVER
 from harness.traffic import Requests, Streams, fetch
 from harness.waiting import seconds_until, wait_until
 
 pytestmark = pytest.mark.release
+without_handover = pytest.mark.extensions(**WITHOUT_HANDOVER)
 
 
-@pytest.mark.parametrize("policy", [pytest.param("Cluster", marks=pytest.mark.ci), "Local"])
+@pytest.mark.parametrize("policy", [pytest.param("Cluster", marks=[pytest.mark.ci, without_handover]), "Local"])
 def test_a_rollout_and_a_crash_of_each_speaker_lose_nothing(lab, installation, services):
     with Streams(services.addresses) as streams, Requests(services.addresses, connect_timeout=5) as requests:
         installation.roll_speakers()
@@ -55,6 +57,7 @@ def test_a_rollout_with_a_typo_in_the_configmap_pauses_and_silences_no_address(l
         wait_until(lambda: owners() == elected, "the addresses are back")
 
 
+@without_handover
 def test_deleting_all_speakers_resets_no_connection(lab, installation, services):
     with Streams(services.layer2) as streams:
         installation.replace_speakers()
