@@ -104,7 +104,10 @@ import Testing
       let decoded = try #require(SpeakerMetadata(decoding: metadata.encoded))
       let plain = SpeakerMetadata(interfaces: metadata.interfaces).encoded
       #expect(decoded.interfaces == SpeakerMetadata(decoding: plain)?.interfaces)
-      #expect(decoded.handover == (count <= 18 ? status : nil))
+      #expect((decoded.handover == status) == (count <= 18))
+      // A shorter bitmap only has more false positives.
+      #expect(decoded.handover?.addresses?.contains(address) == (count <= 25 ? true : nil))
+      #expect(decoded.handover?.failedLinks == (count <= 25 ? status.failedLinks : nil))
     }
   }
 

@@ -3,8 +3,8 @@ package import NetworkAddresses
 /// The connection handover section of a speaker's gossip metadata. Peers use it to forward packets to that node.
 ///
 /// ```
-/// number of links | each: address length, address, prefix length | length of the bitmap (0 or 128) | bitmap | revision |
-/// one bit for each unverified link | one bit for each failed link (optional)
+/// number of links | each: address length, address, prefix length | length of the bitmap (0 or 8 to 128) | bitmap |
+/// revision | one bit for each unverified link | one bit for each failed link (optional)
 /// ```
 package struct HandoverStatus: Sendable, Hashable {
   /// The maximum number of links that are published.
@@ -30,13 +30,18 @@ package struct HandoverStatus: Sendable, Hashable {
   /// The links on which forwarded packets are known to arrive.
   package var links: [LinkAddress] { allLinks.filter { !unverifiedLinks.contains($0) } }
 
-  var encoded: [UInt8] {
+  /// Encodes the status with the largest bitmap that fits. Returns nil if none does.
+  func encoded(within limit: Int) -> [UInt8]? {
     let links = allLinks.prefix(Self.linkLimit)
     let masks = [unverifiedLinks, failedLinks].map { subset in
       links.reversed().reduce(UInt8(0)) { $0 << 1 | (subset.contains($1) ? 1 : 0) }
     }
-    let bitmap = (addresses?.bytes ?? []).lengthPrefixed
-    return [UInt8(links.count)] + links.flatMap(\.encoded) + bitmap + [revision] + masks
+    let (head, tail) = ([UInt8(links.count)] + links.flatMap(\.encoded), [revision] + masks)
+    for length in AddressBitmap.lengths {
+      let bitmap = (addresses?.folded(to: length) ?? []).lengthPrefixed
+      if head.count + bitmap.count + tail.count <= limit { return head + bitmap + tail }
+    }
+    return nil
   }
 
   /// Decodes the status and removes it from `bytes`. Returns nil if it is malformed.
@@ -44,7 +49,7 @@ package struct HandoverStatus: Sendable, Hashable {
     guard let links = bytes.popLinks(), let bitmap = bytes.popLengthPrefixed(),
       let revision = bytes.popFirst(), let unverified = bytes.popFirst()
     else { return nil }
-    self.init(links: links, addresses: AddressBitmap(bytes: Array(bitmap)), revision: revision)
+    self.init(links: links, addresses: AddressBitmap(folded: Array(bitmap)), revision: revision)
     func subset(_ mask: UInt8) -> Set<LinkAddress> {
       Set(links.indices.filter { mask >> $0 & 1 != 0 }.map { links[$0] })
     }
@@ -67,16 +72,24 @@ extension [LinkAddress] {
 /// positive only adds a node to a ``HandoverChain``.
 package struct AddressBitmap: Sendable, Hashable {
   private static let bitCount = 1024
+  /// The lengths of an encoded bitmap, in bytes. Each shorter one has more false positives.
+  fileprivate static let lengths = [128, 64, 32, 16, 8]
 
-  private(set) var bytes = [UInt8](repeating: 0, count: bitCount / 8)
+  private var bytes = [UInt8](repeating: 0, count: bitCount / 8)
 
   package init(_ addresses: some Sequence<IPAddress>) {
     for bit in addresses.map(Self.bit) { bytes[bit / 8] |= 1 << (bit % 8) }
   }
 
-  fileprivate init?(bytes: [UInt8]) {
-    guard bytes.count == self.bytes.count else { return nil }
-    self.bytes = bytes
+  fileprivate init?(folded: [UInt8]) {
+    guard Self.lengths.contains(folded.count) else { return nil }
+    for index in bytes.indices { bytes[index] = folded[index % folded.count] }
+  }
+
+  fileprivate func folded(to length: Int) -> [UInt8] {
+    var folded = [UInt8](repeating: 0, count: length)
+    for index in bytes.indices { folded[index % length] |= bytes[index] }
+    return folded
   }
 
   package func contains(_ address: IPAddress) -> Bool { contains(bit: Self.bit(of: address)) }

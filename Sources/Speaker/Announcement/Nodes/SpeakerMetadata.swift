@@ -191,10 +191,9 @@ package struct SpeakerMetadata: Sendable, Hashable {
       }
       fields += encoded
     }
-    if let status = handover.map({ field(.handover, $0.encoded) }),
-      fields.count + status.count <= capacity - Self.reservedSize
-    {
-      fields = status + fields
+    // The type and the length of a field take two bytes.
+    if let status = handover?.encoded(within: capacity - Self.reservedSize - fields.count - 2) {
+      fields = field(.handover, status) + fields
     }
     if let takeover = latestTakeover {
       fields += field(
