@@ -10,6 +10,7 @@ import pytest
 from harness import NAMESPACE, faults
 from harness.api import condition
 from harness.commands import Background, run
+from harness.installation import WITHOUT_HANDOVER
 from harness.traffic import Requests, Streams, wait_until_serving
 from harness.waiting import seconds_until, wait_until
 
@@ -21,6 +22,7 @@ WITHDRAWAL_SECONDS = 5
 
 
 @pytest.mark.parametrize("durations", [pytest.param([1], marks=pytest.mark.ci, id="1s"), pytest.param([2, 3], id="2s-3s")])
+@pytest.mark.extensions(**WITHOUT_HANDOVER)
 def test_a_short_outage_of_the_owner_resets_no_connection(lab, services, durations):
     with Streams(services.addresses) as streams:
         for seconds in durations:
@@ -40,6 +42,7 @@ def test_one_of_two_nodes_claims_no_address_of_the_other_when_the_switch_restart
         assert set(read_replies()) == {services.owner}
 
 
+@pytest.mark.extensions(**WITHOUT_HANDOVER)
 def test_a_short_partition_between_two_nodes_resets_no_connection(lab, services):
     with Streams(services.layer2) as streams:
         for other in set(lab.nodes) - {services.owner}:
