@@ -100,10 +100,10 @@ nav:
   - configuration/cilium-and-calico.md
   - configuration/home-networks.md
 - Operations:
+  - operations/production.md
   - operations/cli-tools.md
   - operations/monitoring.md
   - operations/runbooks.md
-  - operations/node-maintenance.md
   - operations/connection-handover.md
   - operations/failover.md
   - operations/sizing.md
@@ -120,6 +120,9 @@ nav:
   - JSON output: reference/json-output.md
   - Operator environment: reference/operator-environment.md
   - Helm values: reference/helm-values.md
+  - reference/permissions.md
+  - reference/limits.md
+  - reference/tested.md
   - reference/differences.md
   - reference/stability.md
 - Development:
