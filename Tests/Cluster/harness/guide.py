@@ -17,7 +17,7 @@ _HEADING_OR_BLOCK = re.compile(
 # The details of the README's output that differ between runs.
 _MASKS = {
     # The README wraps long lines.
-    r"\s+": " ",
+    r"( \\\n|\s)+": " ",
     # The demo prints these times only if it captured a frame.
     r", (reply in|announced after) [\d.]+ m?s": "",
     r"(echo|web)-\w+-\w+": "POD",
@@ -55,11 +55,14 @@ def _masked(output):
 
 
 def _wrapped(output):
-    """Wraps each long line within its last column."""
+    """Wraps each long line within its last column. A `fix:` gets backslashes, so that it can still be pasted."""
     lines = []
     for line in output.splitlines():
         indent = " " * len(re.match(r"(.*  )?", line[:README_COLUMNS])[0])
-        lines += textwrap.wrap(line, README_COLUMNS, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False)
+        ending = " \\" if line.lstrip().startswith("fix:") else ""
+        width = README_COLUMNS - len(ending)
+        parts = textwrap.wrap(line, width, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False)
+        lines += [part + ending for part in parts[:-1]] + parts[-1:]
     return "".join(f"{line}\n" for line in lines)
 
 

@@ -5,7 +5,7 @@ README:
   Try it without a cluster: test_demo.py runs the demo
 manifest:
   Build the image: needs a release build; hack/release runs hack/image instead
-  Load the image onto the nodes: needs kind or a shell on each node
+  Load the image onto the nodes: needs a shell on each node
   Push the image to a registry: needs podman
   Customize the manifest: RenderCommandTests covers render install
   Publish a release: prompts for a password; the test's setup runs hack/release
@@ -18,13 +18,10 @@ helm:
   Switch between the manifest and the chart: the chart tests adopt the manifest
 openshift:
   Install MetalLB: needs podman; test_quick_start.py installs this manifest
-  Verify the installation: needs OpenShift
   Use the Kubernetes manifest: test_older_procedures.py runs it
   Gateway modes: needs the Cluster Network Operator
-  Use a second interface: needs the Cluster Network Operator
   Choose a BGP backend: needs the Cluster Network Operator
   Other differences from Kubernetes: needs OpenShift
-  MicroShift: needs MicroShift
 olm:
   Build a catalog: needs opm and podman
   Subscribe to the operator: needs OLM
@@ -38,10 +35,6 @@ gitops:
   Flux: needs Flux
   Argo CD: test_argocd.py runs it
   Check changes before you merge: needs a file of changed pools
-upgrade:
-  Manifest: test_upgrade.py upgrades from the previous release
-  Helm: the chart tests upgrade and roll back
-  Restore the configuration: the installer tests run it
 uninstall:
   Remove a second installation: the installer tests run it
   Helm: the chart tests uninstall the chart

@@ -29,8 +29,6 @@ STAGES = {
         "air-gapped: Policies that rewrite images",
         "gitops: Customize with kustomize",
         "gitops: Verify the installation",
-        "upgrade: Before you begin",
-        "upgrade: Verify the upgrade",
         "migration: Preview the result",
     ],
     "migrate": ["migration: Apply the manifest"],
@@ -68,6 +66,11 @@ def test_each_sh_block_is_one_script_under_the_nearest_heading(tmp_path):
 def test_the_code_blocks_of_the_readme_are_not_cut_off():
     blocks = [block for language in ("sh", "text") for found in guide.sections("README.md", language).values() for block in found]
     assert not [line for block in blocks for line in block.splitlines() if len(line) > guide.README_COLUMNS]
+
+
+def test_the_guide_has_at_most_48000_words_outside_the_reference():
+    pages = set(ROOT.glob("docs/**/*.md")) - set(ROOT.glob("docs/reference/*.md"))
+    assert sum(len(page.read_text().split()) for page in pages) <= 48_000
 
 
 def test_every_section_with_commands_is_either_run_or_skipped_with_a_reason():
@@ -138,7 +141,6 @@ def test_the_documented_commands_verify_install_migrate_and_remove_a_release(lab
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(run_section, STAGES["inspect"]))
     assert "web" in run("tar -xOf must-gather.local.*/*/metallb.tar --wildcards '*/services.json'", cwd=checkout)
-    assert '"kind":"IPAddressPool"' in (checkout / "metallb-backup.yaml").read_text()
 
     follow("migrate")
     wait_for_service()

@@ -10,7 +10,7 @@ from harness import ADDRESS_RECORD, NAMESPACE, ROOT, guide, installers
 from harness.api import API_ERRORS, LOAD_BALANCER_SPEC, metallb_object, new_object
 from harness.commands import attempt, run
 from harness.installation import operator_manifest
-from harness.installers import CHART, OPERATOR, Helm, Manifest, environment, objects, pod_spec, report_condition, run_jobs
+from harness.installers import CHART, OPERATOR, Helm, Manifest, environment, objects, pod_spec, run_jobs
 from harness.waiting import wait_until
 
 pytestmark = [pytest.mark.ci, pytest.mark.control_plane(controllers=True)]
@@ -159,7 +159,7 @@ def test_status_compares_a_renamed_installation_by_its_own_names(api, tmp_path):
 
 def test_guide_restores_edited_and_deleted_resources_from_a_backup(api, tmp_path):
     kinds = [item["kind"] for item in CONFIGURATION]
-    restore = guide.commands("docs/installation/upgrade.md", "Restore the configuration")
+    restore = guide.commands("docs/operations/production.md", "Restore")
 
     def specs():
         return {key: item.get("spec") for key, item in objects(api, kinds).items()}
@@ -173,13 +173,12 @@ def test_guide_restores_edited_and_deleted_resources_from_a_backup(api, tmp_path
     run(f"kubectl apply --server-side -f {CHART}/crds")
     api.wait_for_crds()
     api.apply(*CONFIGURATION)
-    report_condition(api, "Upgradeable")
     before = specs()
     ingress = [{"hostname": "example.com"}, {"ip": "192.0.2.1"}, {"ip": "2001:db8::1"}]
     with api.applied(*(new_object("v1", "Service", name, spec=LOAD_BALANCER_SPEC) for name in ("dns", "pending", "web"))):
         for name, entries in ("dns", ingress), ("web", [{"ip": "192.0.2.2"}]):
             api.patch("Service", name, status={"loadBalancer": {"ingress": entries}})
-        run(guide.commands("docs/installation/upgrade.md", "Before you begin"), cwd=tmp_path)
+        run(guide.commands("docs/operations/production.md", "Back up"), cwd=tmp_path)
 
     api.patch("IPAddressPool", "pool", spec=EDITED_POOL["spec"])
     with api.applied(SERVICE):

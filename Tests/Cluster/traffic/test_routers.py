@@ -1,6 +1,6 @@
 """The files in samples/routers with the routers of Debian 12 and 13, which all peer with the same nodes at the same time.
 
-Pass `-s` to see the table for docs/configuration/routers.md.
+Pass `-s` to see the times for docs/configuration/routers.md.
 """
 
 import collections
