@@ -1,4 +1,4 @@
-"""The picture of a terminal in the README and the guide, which is drawn from the output of real commands. To update it, run:
+"""The picture of a terminal in the quick start, which is drawn from the output of real commands. To update it, run:
 
 METALLB_UPDATE_GOLDEN=1 hack/test cluster install/test_tutorials.py -k empty_cluster
 """

@@ -58,7 +58,7 @@ def follow_quick_start(lab):
     """Runs steps 3 and 4, and compares the output of step 3 with the picture of the terminal."""
     install = guide.commands(QUICK_START, "3. Install MetalLB").replace(EXAMPLE_RANGE, lab.ranges[4])
     status = guide.commands(QUICK_START, "Check the installation")
-    # The picture is an excerpt that fits on the README's first screen. Only one of the tests has the leftovers of K3s.
+    # The picture is an excerpt. Only one of the tests has the leftovers of K3s.
     steps = re.sub(r"(?m)^(waiting |.* K3s ServiceLB ).*\n", "", run(install))
     report = wait_until(lambda: run(status), "the installation is healthy", 60, tolerating=CommandError)
     health, _ = report.split("\n\nNODE ")
