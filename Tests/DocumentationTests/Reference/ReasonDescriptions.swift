@@ -298,7 +298,7 @@ enum ReasonDescriptions {
     case .noReturnPath:
       "A node cannot send replies through one of the `gateways` of an L2Advertisement, or through a BGPPeer with `returnPath`. The message names the cause and the setting to change."
     case .noHostRules:
-      "`icmpReplies` or connection handover is enabled, but a node cannot use the nftables rules. This warning appears in the ConfigurationState of that node's speaker instead of in an event."
+      "`icmpReplies` is enabled, but a node cannot use the nftables rules. This warning appears in the ConfigurationState of that node's speaker instead of in an event."
     }
   }
 

@@ -81,7 +81,7 @@ extension ServiceChecker {
       notCoveredCheck(
         "handover is inactive on another node that can announce the Service",
         .nextStep(
-          "wait until all speakers are updated, and check the PlatformSupported condition of the MetalLB resource"
+          "wait until all speakers are updated, and search their logs for 'connection handover is not active'"
         ))
     case .differentSubnets:
       notCoveredCheck(
@@ -91,7 +91,7 @@ extension ServiceChecker {
       notCoveredCheck(
         "forwarded packets are not known to reach every node that can announce the Service",
         .nextStep(
-          "check that no service proxy, such as Cilium, bypasses netfilter, and on nodes with several interfaces, set rp_filter to 2 and make the firewall's reverse path filter loose"
+          "check that no anti-spoofing filter drops them and no service proxy, such as Cilium, bypasses netfilter; on nodes with several interfaces, set rp_filter to 2 and make the firewall's reverse path filter loose"
         ))
     case .tooManyNodes:
       notCoveredCheck("too many nodes announce the Service", Self.limitNextHopsAdvice)
