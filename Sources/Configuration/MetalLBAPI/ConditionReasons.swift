@@ -58,7 +58,9 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case strictARPRequired = "StrictARPRequired"
   /// The speakers or the controller run without their priority class, and may be starved of CPU on a busy node.
   case priorityClassRejected = "PriorityClassRejected"
-  /// Some nodes have no host rules even though `icmpReplies` or connection handover is enabled.
+  /// Admission rejects the speakers' NET_ADMIN capability, which only the default failover settings need.
+  case netAdminRejected = "NetAdminRejected"
+  /// Some nodes have no host rules even though the MetalLB resource asks for `icmpReplies` or connection handover.
   case hostRulesOff = "HostRulesOff"
   /// A field of the MetalLB resource has no effect, typically because it belongs to another BGP backend.
   case ignoredField = "IgnoredField"
@@ -66,6 +68,11 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case lowMemoryLimit = "LowMemoryLimit"
   /// A field of the MetalLB resource has an enum value that only a later version supports.
   case unknownValue = "UnknownValue"
+
+  /// Whether a `PlatformSupported` condition with this reason reports no problem, even if it has a message.
+  package var isInformational: Bool {
+    [.supported, .supportedWithAdvice, .netAdminRejected].contains(self)
+  }
 }
 
 /// A reason for the conditions of a configuration resource. The conditions can also have a `FieldError` reason.

@@ -25,6 +25,7 @@ extension MetalLB {
   /// The values of `spec.extensions.failover.connections`.
   package struct ConnectionPolicy: OpenEnum {
     package static let handover: Self = "Handover"
+    package static let reset: Self = "Reset"
 
     package let rawValue: String
     package init(rawValue: String) { self.rawValue = rawValue }

@@ -73,13 +73,14 @@ package struct MetalLB: KubernetesResource {
       self.returnPaths = returnPaths
     }
 
-    package var hasConnectionHandover: Bool { failover?.connections == .handover }
+    /// Whether connection handover is enabled, as it is by default.
+    package var hasConnectionHandover: Bool { failover?.connections != .reset }
+    /// Whether the user has asked for connection handover. Only then is inactive handover a problem.
+    package var requestsConnectionHandover: Bool { failover?.connections == .handover }
     package var hasReturnPaths: Bool { returnPaths?.mode == .enabled }
 
-    /// Whether any enabled feature requires the speakers to maintain nftables rules.
-    package var needsNftables: Bool {
-      icmpReplies == .enabled || hasConnectionHandover || hasReturnPaths
-    }
+    /// Whether an enabled feature cannot do without nftables rules. Connection handover can stay inactive instead.
+    package var requiresNftables: Bool { icmpReplies == .enabled || hasReturnPaths }
   }
 
   /// The settings for moving traffic away from a node.
@@ -92,7 +93,8 @@ package struct MetalLB: KubernetesResource {
     /// `Keep` (the default) or `MarkNotReady`, which removes a node's Pods from their Services as soon as the node is
     /// declared dead.
     package var failedNodePods: FailedNodePodPolicy?
-    /// `Reset` (the default) or `Handover`, which keeps TCP connections open when their traffic moves to another node.
+    /// `Handover` (the default) keeps TCP connections open when their traffic moves to another node, and keeps new
+    /// connections away from the Pods of a failed node. `Reset` does neither.
     package var connections: ConnectionPolicy?
     /// The states in which a node transfers its traffic to other nodes: `Cordoned`, `OutOfService`, or a Node
     /// condition such as `DrainInProgress`.
@@ -160,8 +162,22 @@ package struct MetalLB: KubernetesResource {
     /// The generation that the conditions describe, or -1 until the operator has processed the resource.
     package var observedGeneration: Int64?
     package var conditions: [Condition]?
+    /// The release that is fully rolled out. Absent while another release replaces it.
+    package var extensions: Release?
 
     package init(conditions: [Condition]? = nil) { self.conditions = conditions }
+  }
+
+  /// A version of the operator, and the image that it deploys.
+  package struct Release: Codable, Sendable, Hashable {
+    package var version: String?
+    /// The image of the speakers, or of the controller if the speakers are disabled.
+    package var image: String?
+
+    package init(version: String?, image: String?) {
+      self.version = version
+      self.image = image
+    }
   }
 
   package init(metadata: ObjectMeta, spec: Spec? = nil) {

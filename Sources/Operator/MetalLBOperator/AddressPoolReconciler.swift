@@ -195,7 +195,7 @@ struct AddressPoolReconciler: SingletonReconciler {
     let generation = pool.metadata.generation
     let change = try await statusWriter.update(
       pool, conditions: pool.status?.conditions, observedGeneration: generation,
-      conflictsWith: (pool.status?.conflictsWith, readiness.conflictsWith)
+      field: .init("conflictsWith", old: pool.status?.conflictsWith, new: readiness.conflictsWith)
     ) { readiness.conditions(generation: generation, previous: $0, now: $1) }
     guard let change, change.transition(of: Readiness.State.ready.rawValue) != nil else { return }
     if readiness.state != .ready {

@@ -51,6 +51,13 @@ struct InstallationClient: InstallationCluster, Sendable {
     _ = try await client.create(pod, Pod.resource, options: WriteOptions(dryRun: true))
   }
 
+  func admit(_ object: RenderedObject) async throws {
+    _ = try await client.patch(
+      object.resource, object.name.name, namespace: object.name.namespace,
+      .apply(AppliedAnnotations.annotated(object), force: true),
+      options: WriteOptions(fieldManager: FieldManager.renderedObjects, dryRun: true))
+  }
+
   func perform(_ write: ClusterWrite, updating snapshot: inout ReconcileSnapshot) async throws {
     try await perform(write.action, on: write.key)
     snapshot.lastApplied = objects.lastApplied

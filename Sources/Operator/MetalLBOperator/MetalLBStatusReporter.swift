@@ -16,7 +16,8 @@ struct MetalLBStatusReporter: Sendable {
   func report(_ conditions: MetalLBConditions, on metalLB: MetalLB) async throws -> Bool {
     let change = try await statusWriter.update(
       metalLB, conditions: metalLB.status?.conditions,
-      observedGeneration: metalLB.metadata.generation
+      observedGeneration: metalLB.metadata.generation,
+      field: .init("extensions", old: metalLB.status?.extensions, new: conditions.release)
     ) {
       conditions.conditions(generation: metalLB.metadata.generation, previous: $0, now: $1)
     }

@@ -13,8 +13,21 @@ final class StatusWriter: Sendable {
   private struct Write {
     var sent: [Condition]
     var stored: [Condition]
-    /// The value of `conflictsWith`, if it was not stored because the CRD lacks the field.
-    var droppedConflicts: [String]?
+    /// The value of the ``Field``, if it was not stored because the CRD lacks the field.
+    var droppedValue: JSONValue?
+  }
+
+  /// A field of the status that is written along with the conditions, with its stored and its new value.
+  struct Field {
+    var name: String
+    var old: JSONValue?
+    var new: JSONValue?
+
+    init<Value: Encodable>(_ name: String, old: Value?, new: Value?) throws {
+      self.name = name
+      self.old = try old.map { try JSONValue(encoding: $0) }
+      self.new = try new.map { try JSONValue(encoding: $0) }
+    }
   }
 
   private let client: APIClient
@@ -34,12 +47,11 @@ final class StatusWriter: Sendable {
   ///
   /// - Parameters:
   ///   - observedGeneration: The value for `status.observedGeneration`, if the kind has that field.
-  ///   - conflictsWith: The stored and the new value of `status.conflictsWith`, if the kind has that field.
   ///   - make: Returns the new conditions, given the previous conditions and the current time.
   /// - Returns: The change that was written, or `nil` if nothing changed or the object is gone.
   func update<R: KubernetesResource>(
     _ object: R, conditions existing: [Condition]?, observedGeneration: Int64? = nil,
-    conflictsWith: (old: [String]?, new: [String]?) = (nil, nil),
+    field: Field? = nil,
     to make: (_ previous: [Condition], _ now: Timestamp) -> [Condition]
   ) async throws -> StatusChange? {
     let uid = object.metadata.uid ?? ""
@@ -49,8 +61,11 @@ final class StatusWriter: Sendable {
     let last = lastWrites.withLock { $0[uid] }
     let previous = last.flatMap { $0.stored == stored ? $0.sent : nil } ?? stored
     let conditions = make(previous, time.wallClock)
-    let previousConflicts = conflictsWith.old ?? last?.droppedConflicts
-    guard conditions != previous || conflictsWith.new != previousConflicts else { return nil }
+    let previousValue = field?.old ?? last?.droppedValue
+    guard conditions != previous || field?.new != previousValue else { return nil }
+    var optionalFields =
+      observedGeneration.map { [("observedGeneration", JSONValue.integer($0))] } ?? []
+    if let field, let new = field.new { optionalFields.append((field.name, new)) }
     let value: JSONValue = [
       "apiVersion": .string(R.resource.apiVersion),
       "kind": .string(R.resource.kind),
@@ -61,16 +76,12 @@ final class StatusWriter: Sendable {
       "status": ["conditions": try JSONValue(encoding: conditions)],
     ]
     do {
-      let written = try await pendingWrites.trackWrite(of: uid, in: \.self) {
-        try await LiveObject(
-          apply(
-            value, R.resource, observedGeneration: observedGeneration,
-            conflictsWith: conflictsWith.new))
+      let written = try await pendingWrites.trackWrite(of: uid, in: \.self) { [optionalFields] in
+        try await LiveObject(apply(value, R.resource, adding: optionalFields))
       }
-      let storesConflicts = written.value["status"]?["conflictsWith"]?.arrayValue != nil
+      let isStored = field.flatMap { written.value["status"]?[$0.name] } != nil
       let write = Write(
-        sent: conditions, stored: try written.conditions,
-        droppedConflicts: storesConflicts ? nil : conflictsWith.new)
+        sent: conditions, stored: try written.conditions, droppedValue: isStored ? nil : field?.new)
       lastWrites.withLock { $0[uid] = write }
     } catch {
       guard let rejection = error.asKubernetesError,
@@ -81,22 +92,22 @@ final class StatusWriter: Sendable {
     return StatusChange(previous: previous, conditions: conditions)
   }
 
+  /// Applies a status with additional fields. While the CRD rejects them, as an older one or upstream's does, it retries
+  /// without the last field.
   private func apply(
-    _ object: JSONValue, _ kind: ResourceKind, observedGeneration: Int64?, conflictsWith: [String]?
-  ) async throws -> JSONValue {
+    _ object: JSONValue, _ kind: ResourceKind, adding fields: [(String, JSONValue)]
+  )
+    async throws -> JSONValue
+  {
     var complete = object
-    complete[path: ["status", "observedGeneration"]] = observedGeneration.map(JSONValue.integer)
-    complete[path: ["status", "conflictsWith"]] = conflictsWith.map {
-      JSONValue.array($0.map(JSONValue.string))
-    }
+    for (name, value) in fields { complete[path: ["status", name]] = value }
     do {
       return try await client.apply(
         complete, kind, fieldManager: FieldManager.status, force: true, subresource: "status")
     } catch let error as KubernetesError
-      where observedGeneration != nil && error.serverMessage.reportsUndeclaredField
+      where !fields.isEmpty && error.serverMessage.reportsUndeclaredField
     {
-      // Retry without the fields that upstream's CRDs do not declare.
-      return try await apply(object, kind, observedGeneration: nil, conflictsWith: nil)
+      return try await apply(object, kind, adding: fields.dropLast())
     }
   }
 

@@ -1,5 +1,6 @@
 package import KubernetesAPI
 package import MetalLBAPI
+package import OperatorRendering
 
 /// The requests that a ``Reconciliation`` can send. A failed request throws `KubernetesError`.
 ///
@@ -17,6 +18,8 @@ package protocol InstallationCluster {
   func clusterOwner() async throws -> OwnerReference?
   /// Creates a Pod as a dry run.
   func admit(pod: JSONValue) async throws
+  /// Applies an object as a dry run.
+  func admit(_ object: RenderedObject) async throws
   /// Sends a write, and records its result in `snapshot`.
   func perform(_ write: ClusterWrite, updating snapshot: inout ReconcileSnapshot) async throws
 }
@@ -24,8 +27,13 @@ package protocol InstallationCluster {
 extension InstallationCluster {
   /// Returns the error of a Pod's dry run, or `nil` if the Pod was admitted.
   func rejection(ofPod pod: JSONValue) async throws -> KubernetesError? {
+    try await rejection { try await admit(pod: pod) }
+  }
+
+  /// Returns the error of a dry run, or `nil` if it succeeded.
+  func rejection(of dryRun: () async throws -> Void) async throws -> KubernetesError? {
     do {
-      try await admit(pod: pod)
+      try await dryRun()
       return nil
     } catch let error as KubernetesError where !error.affectsAllRequests {
       return error

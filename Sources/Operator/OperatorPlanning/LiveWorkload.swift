@@ -73,6 +73,9 @@ struct LiveWorkload: Sendable, Hashable {
     createdCount > 0 && (!isGenerationObserved || updatedCount < createdCount)
   }
 
+  /// The reason why the speakers were rendered without NET_ADMIN, if any.
+  var netAdminRejection: String? { metadata.annotations[DaemonSet.netAdminRejectionAnnotation] }
+
   /// Whether the default priority class and resource requests were admitted when the workload was rendered.
   var priorityAdmission: PriorityAdmission {
     PriorityAdmission(annotations: metadata.annotations, template: template)

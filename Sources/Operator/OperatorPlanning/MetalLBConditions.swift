@@ -23,6 +23,8 @@ package struct MetalLBConditions: Sendable, Hashable {
   var platform: PlatformSupport
   /// Whether the platform has been checked. If not, the `PlatformSupported` condition is left unchanged.
   var isPlatformKnown: Bool
+  /// The release that is fully rolled out, if any.
+  package var release: MetalLB.Release?
 
   package init(
     rollout: RolloutState? = nil, problem: Problem? = nil, platform: PlatformSupport = .supported,

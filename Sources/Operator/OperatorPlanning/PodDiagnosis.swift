@@ -130,7 +130,9 @@ package struct PodDiagnosis: Sendable {
     let workload = stall.workload
     guard !workload.hasAllPods,
       workload.key.resource == DaemonSet.resource || workload.podCreationFailure != nil,
-      let pod = try samplePod(of: workload, in: snapshot)
+      // The live template includes the fields that admission policies have added to it.
+      let pod = try snapshot.objects[workload.key]?.value.samplePod(
+        of: workload.key, uid: workload.metadata.uid ?? "")
     else { return nil }
     let error = try await cluster.rejection(ofPod: pod)
     if error == nil, stall.wasRejected { readmittedWorkloads.append(workload) }
@@ -141,27 +143,6 @@ package struct PodDiagnosis: Sendable {
       return workload.podCreationFailure
     }
     return workload.podCreationFailure ?? error.message
-  }
-
-  /// Returns a Pod built from the workload's live template, including any fields that admission policies have added to
-  /// it.
-  private func samplePod(of workload: LiveWorkload, in snapshot: ReconcileSnapshot) throws
-    -> JSONValue?
-  {
-    guard var pod = snapshot.objects[workload.key]?.value[path: ["spec", "template"]] else {
-      return nil
-    }
-    let (kind, name) = (workload.key.resource, workload.metadata.name)
-    // Some policies reject Pods that have no owner.
-    let owner = OwnerReference(
-      apiVersion: kind.apiVersion, kind: kind.kind, name: name, uid: workload.metadata.uid ?? "",
-      controller: true)
-    pod["apiVersion"] = "v1"
-    pod["kind"] = "Pod"
-    pod[path: ["metadata", "name"]] = .string("\(name)-sample")
-    pod[path: ["metadata", "namespace"]] = .string(workload.key.name.namespace)
-    pod[path: ["metadata", "ownerReferences"]] = .array([try JSONValue(encoding: owner)])
-    return pod
   }
 
   /// Returns `nil` if no Pods are rejected. All remedies come first, because a single reason can exceed an event's length.

@@ -5,9 +5,11 @@ import OperatorRendering
 
 extension Reconciliation {
   /// Sets the conditions of the MetalLB resource.
+  ///
+  /// - Parameter isUpdated: Whether this operator has applied the workloads, and their rollout has finished.
   func report(
     _ metalLB: MetalLB, rollout: RolloutState? = nil, problem: MetalLBConditions.Problem?,
-    fieldWarnings: [MetalLBValidation.Warning] = []
+    fieldWarnings: [MetalLBValidation.Warning] = [], isUpdated: Bool = false
   ) {
     let reports = snapshot.speakerReports
     conditions = MetalLBConditions(
@@ -15,9 +17,14 @@ extension Reconciliation {
       platform: PlatformSupport(
         snapshot.platformInfo, loadBalancerClass: metalLB.spec?.loadBalancerClass,
         rejections: snapshot.priorityClassRejections,
+        netAdminRejection: snapshot.workload(ComponentName.speaker)?.netAdminRejection,
         extensions: metalLB.spec?.extensions, hostRulesFailures: reports.hostRulesFailures,
         contestedServices: reports.contestedServices, fieldWarnings: fieldWarnings),
       isPlatformKnown: snapshot.isPlatformKnown)
+    let image = metalLB.runsSpeakers ? environment.images.speaker : environment.images.controller
+    let release = MetalLB.Release(version: ProductVersion.current, image: image.description)
+    // A release stays rolled out while its Pods restart.
+    if isUpdated || metalLB.status?.extensions == release { conditions?.release = release }
   }
 
   /// Determines the progress of the workloads, makes the changes that depend on it, and sets the conditions.
@@ -62,7 +69,8 @@ extension Reconciliation {
       metalLB, rollout: explained,
       problem: problems.first { $0.effect != .unrelatedToRollout } ?? problems.first,
       fieldWarnings: MetalLBValidation.warnings(about: metalLB, backend: backend)
-        + [inactiveOption].compactMap(\.self))
+        + [inactiveOption].compactMap(\.self),
+      isUpdated: progress.isRolledOut && rollout.nameConflicts.allSatisfy(\.isOptional))
 
     // Poll, because the operator gets no event when an image is pulled, a Pod is rejected, a missing CRD is
     // installed, or another application's object is deleted.

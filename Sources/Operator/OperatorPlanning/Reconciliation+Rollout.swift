@@ -46,9 +46,16 @@ extension Reconciliation {
     }
     if await !createSCC(from: rendered) {
       input.managesSCC = false
-      rollout.input = input
       rendered = try Workloads.render(input)
     }
+    input.netAdminRejection = try await netAdminRejection(
+      for: input, rendered: rendered, runningSpeakers: running)
+    if input.netAdminRejection != nil {
+      rendered = try Workloads.render(input)
+      // Poll, because the operator does not watch admission rules.
+      requeue(after: pollInterval * 6)
+    }
+    rollout.input = input
 
     var state = observedState(for: input, runningSpeakers: running, restart: restart)
     let applicable = rendered.filter { !skipped.contains(ObjectKey($0)) }

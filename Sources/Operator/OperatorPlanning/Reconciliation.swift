@@ -147,10 +147,12 @@ package final class Reconciliation {
 
   /// Applies a rendered object, unless the live object is up to date.
   func apply(_ object: RenderedObject) async throws {
+    if !isUpToDate(object) { try await write(.apply(object), to: ObjectKey(object)) }
+  }
+
+  func isUpToDate(_ object: RenderedObject) -> Bool {
     let key = ObjectKey(object)
-    if snapshot.objects[key]?.matches(object, lastApplied: snapshot.lastApplied[key]) != true {
-      try await write(.apply(object), to: key)
-    }
+    return snapshot.objects[key]?.matches(object, lastApplied: snapshot.lastApplied[key]) == true
   }
 
   func delete<R: KubernetesResource>(_ object: R, _ reason: ClusterWrite.Deletion) async throws {

@@ -36,8 +36,7 @@ extension StatusChange {
       events.append(Event(isWarning: true, reason: degraded.reason, message: degraded.message))
     }
     if let platform = transition(of: MetalLB.ConditionType.platformSupported.rawValue),
-      platform.status != .true
-        || ![.supported, .supportedWithAdvice].contains(MetalLBReason(rawValue: platform.reason))
+      platform.status != .true || platform.metalLBReason?.isInformational != true
     {
       events.append(Event(isWarning: true, reason: platform.reason, message: platform.message))
     }

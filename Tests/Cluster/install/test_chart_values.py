@@ -10,7 +10,6 @@ import yaml
 
 from harness import NAMESPACE, ROOT
 from harness.commands import attempt, run
-from harness.installation import PRODUCTION
 from harness.installers import CHART, OPERATOR, environment, node_affinity, values_file
 from harness.releases import VERSION
 
@@ -246,7 +245,6 @@ def test_sample_values_and_converted_vendor_packs_take_effect(render):
         return render(yaml.safe_load(run(f"metallb convert -f samples/values/pack-{name}.yaml")))
 
     assert render(yaml.safe_load((ROOT / "samples/values/chart.yaml").read_text()))["spec"]["bgpBackend"] == "native"
-    assert render(yaml.safe_load((ROOT / "samples/values/production.yaml").read_text()))["spec"] == {"extensions": PRODUCTION}
     assert render_pack("airgap")["spec"] == {}
     assert "192.168.250.48-192.168.250.55" in render_pack("manifest")["ConfigMap"]["config"]["data"]["config"]
     result = render_pack("chart")

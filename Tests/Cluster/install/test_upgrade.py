@@ -2,9 +2,10 @@
 
 import pytest
 
-from harness import PREVIOUS_BINARY
+from harness import NAMESPACE, PREVIOUS_BINARY
 from harness.commands import run
 from harness.installation import Installation, operator_manifest
+from harness.releases import VERSION
 from harness.traffic import Requests, Streams, fetch
 
 # This manifest runs the current binary, so it covers only the changes to the installed objects.
@@ -18,14 +19,23 @@ OLDER_BINARY = pytest.param(
 )
 
 
+def upgrade(installation, manifest):
+    """Checks that the status names the new image only after the last speaker has been replaced."""
+    image = f"localhost/metallb:v{VERSION}"
+    installation.apply_manifest(manifest)
+    run(f"kubectl -n {NAMESPACE} wait metallb/metallb --for=jsonpath='{{.status.extensions.image}}'={image} --timeout=4m")
+    assert [pod["spec"]["containers"][0]["image"] for pod in installation.speakers()] == [image] * len(installation.lab.nodes)
+    assert installation.api.get("MetalLB", "metallb")["status"]["extensions"]["version"] == VERSION
+
+
 @pytest.mark.parametrize("print_manifest", [OLDER_MANIFEST, OLDER_BINARY])
 def test_a_service_keeps_its_address_and_connections_in_an_upgrade_and_a_rollback(lab, print_manifest):
     older = run(print_manifest)
     installation = Installation(lab, manifest=older)
     address = installation.serve_samples()
-    for change, manifest in ("upgrade", operator_manifest()), ("rollback", older):
+    for change, apply, manifest in ("upgrade", upgrade, operator_manifest()), ("rollback", Installation.upgrade, older):
         with Streams([address]) as streams, Requests([address], connect_timeout=3, timeout=30) as requests:
-            installation.upgrade(manifest)
+            apply(installation, manifest)
             assert lab.api.wait_for_addresses("web") == [address], change
             assert fetch(address, connect_timeout=5, as_new_client=True), change
             assert not streams.broken(), change

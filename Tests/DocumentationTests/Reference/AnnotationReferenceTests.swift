@@ -82,6 +82,10 @@ import Testing
       "Names the nodes that addresses move to next. `metallb rebalance` sets this annotation."
     ),
     (
+      "metallb.io/net-admin-rejected", "on the speaker DaemonSet",
+      "Records why the API server rejected the `NET_ADMIN` capability of the speakers."
+    ),
+    (
       "metallb.io/priority-class-rejected", "on the operator's DaemonSets and Deployments",
       "Records why the API server rejected the default priority class of the Pods."
     ),

@@ -469,6 +469,11 @@ enum ReasonDescriptions {
         .platformSupported,
         "The namespace does not allow the system-critical priority classes, so the Pods run without a priority class and without CPU and memory requests."
       )
+    case .netAdminRejected:
+      (
+        .platformSupported,
+        "Admission rejects the `NET_ADMIN` capability, so the speakers run without it, as with `connections: Reset`. The operator adds the capability within a minute of it being allowed."
+      )
     case .lowMemoryLimit:
       (
         .platformSupported,
@@ -487,7 +492,7 @@ enum ReasonDescriptions {
     case .hostRulesOff:
       (
         .platformSupported,
-        "`icmpReplies` or connection handover is enabled, but the rules are not in effect on some nodes."
+        "The MetalLB resource sets `icmpReplies: Enabled` or `connections: Handover`, but the rules are not in effect on some nodes."
       )
     }
   }

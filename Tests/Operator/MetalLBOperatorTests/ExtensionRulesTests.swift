@@ -28,6 +28,8 @@ import Testing
           "failover: {detection: GossipOnly}", "failover: {failedNodePods: MarkNotReady}",
           "failover: {detection: GossipOnly, failedNodePods: Keep}",
           "failover: {detection: Fast, failedNodePods: MarkNotReady}",
+          "speakers: Disabled, failover: {connections: Handover}",
+          "speakers: Disabled, failover: {connections: Reset}",
         ]),
       Row(
         rejected: [
@@ -68,7 +70,7 @@ import Testing
 
   private static let speakerFeatures = [
     "failover: {detection: Fast}", "failover: {serviceProbes: Disabled}",
-    "failover: {failedNodePods: MarkNotReady}", "failover: {connections: Handover}",
+    "failover: {failedNodePods: MarkNotReady}",
     "failover: {drainOn: [Cordoned]}", "icmpReplies: Enabled", "returnPaths: {mode: Enabled}",
     "bfdScheduling: Realtime",
   ]

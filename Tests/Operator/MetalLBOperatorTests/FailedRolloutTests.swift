@@ -162,4 +162,41 @@ import Testing
       }
     }
   }
+
+  @Test(arguments: ["pods", "daemonsets"])
+  func `A policy against NET_ADMIN takes no speaker down, and its removal is noticed`(
+    resource: String
+  ) async throws {
+    try await withInstallation(RenderingVariant(platform: .kubernetes, backend: .native)) {
+      fixture, account, _ in
+      func speakersHaveNetAdmin() async throws -> [Bool] {
+        try await fixture.client.list(
+          Pod.self, namespace: fixture.namespace,
+          options: ListOptions(labelSelector: "component=speaker")
+        ).items.map { $0.spec?.addedCapabilities.contains("NET_ADMIN") == true }
+      }
+      func waitForPlatform(_ reason: MetalLBReason) async throws {
+        try await waitFor("it is available with \(reason)", fixture) {
+          $0.condition(.platformSupported)?.metalLBReason == reason
+            && $0.condition(.available)?.status == .true
+            && $0.condition(.degraded)?.status == .false
+        }
+      }
+      #expect(try await speakersHaveNetAdmin() == [true, true])
+      let before = try await fixture.eventuallyExists(DaemonSet.self, "speaker")
+      try await fixture.denyNetAdmin(in: resource, of: before)
+      try await setLogLevel("debug", fixture)
+      try await fixture.withOperator(as: account) {
+        try await waitForPlatform(.netAdminRejected)
+        #expect(try await speakersHaveNetAdmin() == [false, false])
+        // The operator has applied no template other than the admitted one.
+        let after = try await fixture.eventuallyExists(DaemonSet.self, "speaker")
+        #expect(after.metadata.generation == before.metadata.generation.map { $0 + 1 })
+
+        try await fixture.client.delete(NodeFailure.policyBinding, "no-net-admin")
+        try await waitForPlatform(.supported)
+        #expect(try await speakersHaveNetAdmin() == [true, true])
+      }
+    }
+  }
 }

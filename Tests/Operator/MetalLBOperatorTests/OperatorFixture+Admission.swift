@@ -1,6 +1,7 @@
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
+import KubernetesYAML
 import OperatorRendering
 import OperatorTesting
 import TestEnvironment
@@ -69,6 +70,46 @@ extension OperatorFixture {
     var pod = Self.minimalPod
     pod.containers?[0].resources = ["requests": ["cpu": "100m"]]
     try await waitForAdmission(admits: false, pod)
+  }
+
+  /// Creates the admission policy `no-net-admin` for `pods` or `daemonsets`, and waits until it rejects the speakers.
+  func denyNetAdmin(in resource: String, of speakers: DaemonSet) async throws {
+    let pod = resource == "pods" ? "object.spec" : "object.spec.template.spec"
+    let specs: [(ResourceKind, String)] = [
+      (
+        NodeFailure.policy,
+        """
+        matchConstraints:
+          resourceRules:
+          - {apiGroups: ["*"], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [\(resource)]}
+        matchConditions:
+        - {name: creation, expression: "request.operation == 'CREATE' || request.kind.kind != 'Pod'"}
+        validations:
+        - expression: "\(pod).containers.all(c, !('NET_ADMIN' in c.?securityContext.?capabilities.?add.orValue([])))"
+        """
+      ),
+      (NodeFailure.policyBinding, "{policyName: no-net-admin, validationActions: [Deny]}"),
+    ]
+    for (kind, spec) in specs {
+      let object: JSONValue = [
+        "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
+        "metadata": ["name": "no-net-admin"], "spec": try JSONValue(yaml: spec),
+      ]
+      _ = try await client.create(object, kind)
+    }
+    let template = speakers.spec?.template.spec ?? PodSpec()
+    let metadata = ObjectMeta(name: "dry-run", namespace: namespace)
+    try await pollUntil("admission has the new policy") {
+      do {
+        let options = WriteOptions(dryRun: true)
+        _ = try await client.create(Pod(metadata: metadata, spec: template), options: options)
+        _ = try await client.create(
+          DaemonSet(metadata: metadata, spec: speakers.spec), options: options)
+        return false
+      } catch let error as KubernetesError where error.serverMessage.isPolicyDenial {
+        return true
+      }
+    }
   }
 
   /// Creates a Pod as a dry run, using `account` as the client. Returns the API server's error, or `nil` if the Pod is

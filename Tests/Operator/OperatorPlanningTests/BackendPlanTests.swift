@@ -124,15 +124,15 @@ import Testing
     fixture.platform = .openshift
     try await fixture.install()
     try await fixture.update(["bgpBackend": "frr-k8s"])
-    #expect(allowed == ["NET_RAW", "NET_BIND_SERVICE"])
+    #expect(allowed == ["NET_ADMIN", "NET_RAW", "NET_BIND_SERVICE"])
     try await fixture.reportReady()
     #expect(fixture.backend == .frrK8s)
     try fixture.setStatus(of: "speaker", ["updatedNumberScheduled": 1])
     try await fixture.reconcile()
     #expect(fixture.message(.progressing).contains("2/2 Pods ready, 1 up to date"))
-    #expect(allowed == ["NET_RAW", "NET_BIND_SERVICE"])
+    #expect(allowed == ["NET_ADMIN", "NET_RAW", "NET_BIND_SERVICE"])
     try await fixture.reportReady()
-    #expect(allowed == ["NET_RAW"])
+    #expect(allowed == ["NET_ADMIN", "NET_RAW"])
   }
 
   @Test func `Speakers are not replaced while a ConfigMap that they need cannot be written`()

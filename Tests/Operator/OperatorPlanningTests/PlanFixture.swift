@@ -15,6 +15,7 @@ final class PlanFixture {
     case object(ObjectKey)
     case pods, node, daemonSets, frrConfigurations, clusterOwner
     case admission(JSONValue)
+    case dryRun(ObjectKey)
   }
 
   static let namespace = "metallb-system"
@@ -34,6 +35,8 @@ final class PlanFixture {
   var readError: (Read) -> KubernetesError? = { _ in nil }
   /// Returns the message with which a Pod's dry run is rejected, if any.
   var podRejection: (Pod) -> String? = { _ in nil }
+  /// Returns the message with which an object's dry run is rejected, if any.
+  var objectRejection: (RenderedObject) -> String? = { _ in nil }
   /// The requests of the last reconcile.
   private(set) var writes: [ClusterWrite] = []
   private(set) var reads: [Read] = []
@@ -88,6 +91,7 @@ final class PlanFixture {
       events += StatusChange(previous: previous, conditions: conditions).events(about: current).map(
         \.reason)
       metalLB?.status = .init(conditions: conditions)
+      metalLB?.status?.extensions = reported.release
     }
     return reconciliation
   }
@@ -149,6 +153,11 @@ extension PlanFixture: InstallationCluster {
     if let message = podRejection(try pod.decode(Pod.self)) {
       throw KubernetesError(.forbidden, detail: message)
     }
+  }
+
+  func admit(_ object: RenderedObject) throws {
+    try record(.dryRun(ObjectKey(object)))
+    if let message = objectRejection(object) { throw KubernetesError(.forbidden, detail: message) }
   }
 
   private func list<R: KubernetesResource>(in namespace: String) throws -> [R] {

@@ -45,7 +45,7 @@ import Testing
     for record in records {
       let scenario = record["case"]?.stringValue ?? ""
       let comment: Comment = "\(scenario) \(record["name"]?.stringValue ?? "")"
-      // Only the default configuration's SCC was recorded, so render the SCC for the other scenarios.
+      // Only the SCC without NET_ADMIN was recorded, so render the SCC for the other scenarios.
       let cluster =
         switch scenario {
         case "hostrules": try self.cluster(with: Self.input(.native, [.icmpReplies, .realTimeBFD]))
@@ -62,8 +62,8 @@ import Testing
     }
   }
 
-  @Test func `The default SCC of the speakers matches the recorded SCC`() throws {
-    let rendered = try cluster(with: Self.input(.native, []))
+  @Test func `The SCC of the speakers matches the recorded SCC`() throws {
+    let rendered = try cluster(with: Self.input(.native, [.reset]))
     #expect(
       rendered.constraintsByName["metallb-speaker"] == cluster.constraintsByName["metallb-speaker"])
   }
@@ -164,7 +164,7 @@ import Testing
     throws
   {
     let inputs = try BGPBackend.allCases.flatMap { backend in
-      try [[], [Option.icmpReplies, .realTimeBFD]].map { try Self.input(backend, $0) }
+      try [[.reset], [Option.icmpReplies, .realTimeBFD]].map { try Self.input(backend, $0) }
     }
     let speakers = try inputs.map {
       try #require(try Self.podTemplates(in: Workloads.render($0))["speaker"])
@@ -184,7 +184,7 @@ import Testing
 
   @Test func `The SCC does not allow a capability that was added to the DaemonSet by hand`() throws
   {
-    var input = try Self.input(.native, [])
+    var input = try Self.input(.native, [.reset])
     input.capabilitiesInUse = ["SYS_MODULE"]
     #expect(try cluster(with: input).constraintsByName == cluster.constraintsByName)
   }
@@ -203,7 +203,7 @@ import Testing
 
   /// The settings that change a Pod's privileges, containers or volumes.
   private enum Option: CaseIterable {
-    case icmpReplies, realTimeBFD, fastNodeFailure, upstreamImages, customPods
+    case icmpReplies, realTimeBFD, reset, upstreamImages, customPods
 
     static func combinations() -> [[Option]] {
       allCases.reduce([[]]) { combinations, option in
@@ -217,8 +217,8 @@ import Testing
       spec.extensions = .init()
       if options.contains(.icmpReplies) { spec.extensions?.icmpReplies = "Enabled" }
       if options.contains(.realTimeBFD) { spec.extensions?.bfdScheduling = "Realtime" }
-      if options.contains(.fastNodeFailure) {
-        spec.extensions?.failover = .init(failedNodePods: .markNotReady)
+      if options.contains(.reset) {
+        spec.extensions?.failover = .init(failedNodePods: .markNotReady, connections: .reset)
       }
       guard options.contains(.customPods) else { return }
       var configuration = MetalLB.ComponentConfig()

@@ -113,8 +113,8 @@ import Testing
     ),
     (Customization(args: ["--ignore-exclude-lb"]), "{extensions: {exclusionLabelPolicy: Ignore}}"),
     (
-      Customization(env: "[{name: METALLB_CONNECTION_HANDOVER, value: Enabled}]"),
-      "{extensions: {failover: {connections: Handover}}}"
+      Customization(env: "[{name: METALLB_CONNECTION_HANDOVER, value: Disabled}]"),
+      "{extensions: {failover: {connections: Reset}}}"
     ),
     (Customization(metadata: "{labels: {team: a}}"), "{extensions: {speakerLabels: {team: a}}}"),
     (

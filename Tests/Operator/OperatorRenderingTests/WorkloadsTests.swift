@@ -83,9 +83,10 @@ import Testing
   }
 
   private static let nftablesFeatures: [String: MetalLB.Extensions] = [
-    ExtensionVariable.connectionHandover: .init(failover: .init(connections: .handover)),
-    ExtensionVariable.icmpReplies: .init(icmpReplies: .enabled),
-    ExtensionVariable.returnPaths: .init(returnPaths: .init(mode: .enabled)),
+    ExtensionVariable.icmpReplies: .init(
+      failover: .init(connections: .reset), icmpReplies: .enabled),
+    ExtensionVariable.returnPaths: .init(
+      failover: .init(connections: .reset), returnPaths: .init(mode: .enabled)),
   ]
 
   @Test(arguments: nftablesFeatures.keys.sorted())
@@ -101,12 +102,33 @@ import Testing
   @Test func `Naming the defaults does not change the workloads`() throws {
     let defaults = MetalLB.Extensions(
       failover: .init(
-        detection: .standard, serviceProbes: .enabled, failedNodePods: "Keep", connections: "Reset",
+        detection: .standard, serviceProbes: .enabled, failedNodePods: "Keep",
+        connections: .handover,
         drainOn: []),
       bfdScheduling: .normal, icmpReplies: .disabled, returnPaths: .init(mode: .disabled))
     let named = try renderedYAML(try Self.input(.openshift) { $0.extensions = defaults })
     #expect(try named == renderedYAML(Self.input(.openshift)))
-    #expect(!named.contains("NET_ADMIN"))
+    #expect(named.ranges(of: "NET_ADMIN").count == 2)
+    #expect(!named.contains(ExtensionVariable.connectionHandover))
+  }
+
+  @Test func `Reset turns handover off and drops NET_ADMIN`() throws {
+    let input = try Self.input(.openshift) {
+      $0.extensions = .init(failover: .init(connections: .reset))
+    }
+    #expect(try !renderedYAML(input).contains("NET_ADMIN"))
+    let speakers = try #require(
+      try Workloads.render(input).first { $0.resource == DaemonSet.resource })
+    let variables = try speakers.value.decode(DaemonSet.self).spec?.template.spec.containers?[0].env
+    #expect(
+      variables?.contains(EnvVar(name: ExtensionVariable.connectionHandover, value: "Disabled"))
+        == true)
+  }
+
+  @Test func `Upstream's speaker does not get NET_ADMIN`() throws {
+    var input = try Self.input(.openshift)
+    input.environment.images.areUpstreamImages = true
+    #expect(try !renderedYAML(input).contains("NET_ADMIN"))
   }
 
   @Test func `returnPaths adds a variable for each field that is set`() throws {

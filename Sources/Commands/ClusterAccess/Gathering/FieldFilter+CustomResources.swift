@@ -186,7 +186,10 @@ extension FieldFilter {
                 "failover": .fields("detection serviceProbes failedNodePods connections drainOn"),
                 "returnPaths": .fields("mode firstMarkBit firstTable firstRulePriority"),
               ]),
-          ]), "status": .fields("observedGeneration", with: ["conditions": .conditions]),
+          ]),
+        "status": .fields(
+          "observedGeneration",
+          with: ["conditions": .conditions, "extensions": .fields("version image")]),
       ]
     case "ServiceBGPStatus": ["status": .fields("node serviceName serviceNamespace peers")]
     case "ServiceL2Status":

@@ -49,7 +49,8 @@ extension Inspector {
     }
     try objects.write(to: &bundle)
     // The speakers have the Linux capability to read nftables only if a feature needs it.
-    if cluster.metalLB?.spec?.extensions?.needsNftables == true {
+    if cluster.hasConnectionHandover || cluster.metalLB?.spec?.extensions?.requiresNftables == true
+    {
       // Listing all rules takes a while on a busy node, and bundles are often gathered from such nodes.
       let responses = try await queryClient(for: cluster, timeout: .seconds(30))
         .send(cluster.queryableSpeakers.values.map { (speaker: $0, topics: [.rules]) })?.responses

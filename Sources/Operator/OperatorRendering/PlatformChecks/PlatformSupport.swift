@@ -34,6 +34,7 @@ extension PlatformSupport {
   ///   - loadBalancerClass: The class in the MetalLB resource. If it is set, MetalLB does not conflict with controllers
   ///     that handle only Services without a class.
   ///   - rejections: The reasons why default priority classes were rejected, keyed by component name.
+  ///   - netAdminRejection: The reason why the speakers run without NET_ADMIN.
   ///   - extensions: The extensions in the MetalLB resource.
   ///   - hostRulesFailures: The reasons why nodes cannot use nftables rules. Ignored unless an extension needs such
   ///     rules.
@@ -41,7 +42,7 @@ extension PlatformSupport {
   ///   - fieldWarnings: The warnings about fields of the MetalLB resource.
   package init(
     _ platformInfo: PlatformInfo, loadBalancerClass: String? = nil,
-    rejections: [String: String] = [:],
+    rejections: [String: String] = [:], netAdminRejection: String? = nil,
     extensions: MetalLB.Extensions? = nil, hostRulesFailures: [String] = [],
     contestedServices: [ConfigurationState.ContestedService] = [],
     fieldWarnings: [MetalLBValidation.Warning] = []
@@ -54,11 +55,14 @@ extension PlatformSupport {
       + (rejections.isEmpty ? [] : [Self.priorityClassFinding(rejections)])
       + Self.hostRulesFindings(failures: hostRulesFailures, extensions: extensions)
       + (contestedServices.isEmpty ? [] : [Self.statusConflictFinding(contestedServices)])
+    if let netAdminRejection {
+      findings.append(Self.netAdminFinding(netAdminRejection, extensions: extensions))
+    }
     findings += fieldWarnings.map {
       Finding(status: .supported, reason: $0.reason, message: $0.message)
     }
-    // General advice comes last, because its reason causes no event and would hide the other findings.
-    let advice = findings.filter { $0.reason == .supportedWithAdvice }
+    // Informational findings come last, because their reasons cause no event and would hide the other findings.
+    let advice = findings.filter(\.reason.isInformational)
     findings.removeAll(where: advice.contains)
     // The sort is stable, so the first of several equally severe findings wins.
     let ranked = findings.sorted { $0.status > $1.status } + advice
@@ -83,6 +87,19 @@ extension PlatformSupport {
         """)
   }
 
+  private static func netAdminFinding(_ rejection: String, extensions: MetalLB.Extensions?)
+    -> Finding
+  {
+    Finding(
+      status: .supported,
+      reason: extensions?.requestsConnectionHandover == true ? .hostRulesOff : .netAdminRejected,
+      message: """
+        the speakers run without the NET_ADMIN capability, so they neither hand over open connections \
+        nor avoid the Pods of a failed node; allow the capability for the speakers, or set \
+        spec.extensions.failover.connections to Reset; admission rejected it: \(rejection)
+        """)
+  }
+
   private static func hostRulesFindings(
     failures hostRulesFailures: [String], extensions: MetalLB.Extensions?
   ) -> [Finding] {
@@ -95,7 +112,7 @@ extension PlatformSupport {
         nodes neither respond to ping nor reject connections to closed ports
         """)
     }
-    if extensions.hasConnectionHandover {
+    if extensions.requestsConnectionHandover {
       effects.append(
         """
         spec.extensions.failover.connections is Handover but inactive on some nodes, so connections \

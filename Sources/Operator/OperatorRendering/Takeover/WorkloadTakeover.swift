@@ -134,6 +134,7 @@ package struct WorkloadTakeover: Sendable {
     "--ml-bindport": ["7946"], "--ml-bindaddr": ["status.podIP", "status.hostIP"],
     "--log-level": ["info"], "--config": ["config"], "--namespace": ["metadata.namespace"],
     "--gratuitous-arp-interval": ["0"], "--tls-min-version": ["VersionTLS13"],
+    ExtensionVariable.connectionHandover: [FeatureState.enabled.rawValue],
     // The operator keeps the backend of the running speakers.
     "METALLB_BGP_TYPE": ["native", "frr", "frr-k8s"],
   ]
@@ -196,10 +197,10 @@ package struct WorkloadTakeover: Sendable {
       return suggest(
         \.extensions.orEmpty.failover.orEmpty.detection, "extensions.failover.detection",
         value: detection)
-    case ExtensionVariable.connectionHandover where value == FeatureState.enabled.rawValue:
+    case ExtensionVariable.connectionHandover where value == FeatureState.disabled.rawValue:
       return suggest(
         \.extensions.orEmpty.failover.orEmpty.connections, "extensions.failover.connections",
-        value: .handover)
+        value: .reset)
     case "--frrk8s-namespace", "--frrk8s-secret-passthrough":
       let external = BGPBackend.frrK8sExternal.rawValue
       guard ["", external].contains(input.spec.bgpBackend ?? "") else { return nil }

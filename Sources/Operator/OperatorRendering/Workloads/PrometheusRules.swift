@@ -1,7 +1,7 @@
-import KubernetesAPI
+package import KubernetesAPI
 
 /// Renders the `metallb` PrometheusRule. Alerts that also exist in upstream's chart have the same names.
-enum PrometheusRules {
+package enum PrometheusRules {
   /// The names of all alerts, including those that some installations omit.
   static var alertNames: [String] {
     let options = OperatorEnvironment.AlertOptions()
@@ -11,7 +11,8 @@ enum PrometheusRules {
     return rules.map(\.name)
   }
 
-  static func render(_ input: RenderingInput) -> RenderedObject {
+  /// Returns the content of a Prometheus rule file, which is also the `spec` of a PrometheusRule.
+  package static func ruleFile(_ input: RenderingInput) -> JSONValue {
     let options = input.environment.alerts
     let rules =
       configurationRules
@@ -20,6 +21,10 @@ enum PrometheusRules {
       + componentRules(namespace: input.namespace)
     let alerts = rules.filter { !options.disabled.contains($0.name) }
       .map { $0.render(runbooksURL: input.environment.runbooksURL) }
+    return ["groups": [["name": "metallb.rules", "rules": .array(alerts)]]]
+  }
+
+  static func render(_ input: RenderingInput) -> RenderedObject {
     let labels = ObjectLabels.object(ComponentName.controller)
       .merging(input.environment.prometheusRuleLabels) { $1 }
     return RenderedObject(
@@ -30,7 +35,7 @@ enum PrometheusRules {
           "namespace": .string(input.namespace),
           "labels": .strings(labels),
         ],
-        "spec": ["groups": [["name": "metallb.rules", "rules": .array(alerts)]]],
+        "spec": ruleFile(input),
       ])
   }
 

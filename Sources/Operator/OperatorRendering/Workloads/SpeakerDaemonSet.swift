@@ -1,4 +1,4 @@
-import KubernetesAPI
+package import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
@@ -39,6 +39,7 @@ enum SpeakerDaemonSet {
     if input.environment.images.areUpstreamImages {
       metadata.annotations[DaemonSet.upstreamImageAnnotation] = "true"
     }
+    metadata.annotations[DaemonSet.netAdminRejectionAnnotation] = input.netAdminRejection
     return DaemonSet(metadata: metadata, spec: spec)
   }
 
@@ -114,8 +115,10 @@ enum SpeakerDaemonSet {
   /// speaker must also run on nodes where another process uses that port.
   static func capabilities(_ input: RenderingInput) -> [String] {
     let isNative = input.backend == .native
-    let needsNftables = input.spec.extensions?.needsNftables == true
-    return (needsNftables ? ["NET_ADMIN"] : []) + (isNative ? ["NET_BIND_SERVICE"] : [])
+    let hasNetAdmin =
+      input.spec.extensions?.requiresNftables == true
+      || input.hasOptionalNetAdmin && input.netAdminRejection == nil
+    return (hasNetAdmin ? ["NET_ADMIN"] : []) + (isNative ? ["NET_BIND_SERVICE"] : [])
       + ["NET_RAW"] + (isNative && usesRealTimeBFD(input) ? ["SYS_NICE"] : [])
   }
 
@@ -125,14 +128,11 @@ enum SpeakerDaemonSet {
     let failover = extensions?.failover
     let detection = failover?.detection ?? .standard
     let drainOn = (failover?.drainOn ?? []).sorted().joined(separator: ",")
-    let enabled = FeatureState.enabled.rawValue
+    let (enabled, disabled) = (FeatureState.enabled.rawValue, FeatureState.disabled.rawValue)
     let features: [(name: String, value: String, isSet: Bool)] = [
       (ExtensionVariable.detection, detection.rawValue, detection != .standard),
-      (
-        ExtensionVariable.serviceProbes, FeatureState.disabled.rawValue,
-        failover?.serviceProbes == .disabled
-      ),
-      (ExtensionVariable.connectionHandover, enabled, extensions?.hasConnectionHandover == true),
+      (ExtensionVariable.serviceProbes, disabled, failover?.serviceProbes == .disabled),
+      (ExtensionVariable.connectionHandover, disabled, failover?.connections == .reset),
       (ExtensionVariable.drainOn, drainOn, !drainOn.isEmpty),
       (ExtensionVariable.icmpReplies, enabled, extensions?.icmpReplies == .enabled),
       (ExtensionVariable.returnPaths, enabled, extensions?.hasReturnPaths == true),
@@ -179,4 +179,9 @@ enum SpeakerDaemonSet {
         configMap: .init(name: ObjectName.memberlistConfigMap, optional: true)),
     ] + input.metricsCertificateVolumes(for: .speaker)
   }
+}
+
+extension DaemonSet {
+  /// The annotation that records why the speakers lack NET_ADMIN. It preserves the result across operator restarts.
+  package static let netAdminRejectionAnnotation = "metallb.io/net-admin-rejected"
 }

@@ -1,0 +1,127 @@
+import KubernetesAPI
+import MetalLBAPI
+import OperatorRendering
+import Testing
+
+@testable import OperatorPlanning
+
+/// Tests the speakers' NET_ADMIN capability in clusters that admit it and in clusters that do not.
+@Suite struct NetAdminPlanTests {
+  enum Target: CaseIterable { case daemonSet, pods }
+
+  private let fixture = PlanFixture()
+  private var hasNetAdmin: Bool {
+    fixture.speakerPod?.addedCapabilities.contains("NET_ADMIN") == true
+  }
+  private var platform: Condition? { fixture.active(.platformSupported) }
+
+  private static func connections(_ policy: JSONValue) -> JSONObject {
+    ["extensions": ["failover": ["connections": policy]]]
+  }
+
+  /// Rejects the capability with a message that differs for each request.
+  private func rejectNetAdmin(in target: Target = .pods) {
+    var count = 0
+    func message(_ isRejected: Bool) -> String? {
+      count += 1
+      return isRejected ? "no capabilities in request \(count)" : nil
+    }
+    switch target {
+    case .daemonSet:
+      fixture.objectRejection = {
+        message($0.value["spec"]?.jsonText.contains("NET_ADMIN") == true)
+      }
+    case .pods:
+      fixture.podRejection = { message($0.spec?.addedCapabilities.contains("NET_ADMIN") == true) }
+    }
+  }
+
+  @Test(arguments: Target.allCases, [Platform.kubernetes, .openshift])
+  func `Speakers run without a rejected capability until it is admitted`(
+    target: Target, platform: Platform
+  ) async throws {
+    fixture.platform = platform
+    rejectNetAdmin(in: target)
+    try await fixture.install()
+    #expect(!hasNetAdmin && fixture.active(.degraded) == nil && fixture.events == ["Available"])
+    #expect(self.platform?.metalLBReason == .netAdminRejected)
+    #expect(fixture.message(.platformSupported).contains("no capabilities"))
+
+    fixture.restart()
+    let delay = try #require(try await fixture.reconcile().requeueDelay)
+    #expect(fixture.writes.isEmpty)
+
+    (fixture.podRejection, fixture.objectRejection) = ({ _ in nil }, { _ in nil })
+    try await fixture.reconcile(after: delay)
+    #expect(hasNetAdmin && self.platform?.metalLBReason == .supported)
+    try await fixture.reportReady()
+    #expect(try await fixture.reconcile().requeueDelay == nil && fixture.reads.isEmpty)
+  }
+
+  @Test(arguments: Target.allCases)
+  func `Running speakers never get a template that is rejected`(target: Target) async throws {
+    try await fixture.install(Self.connections("Reset"))
+    rejectNetAdmin(in: target)
+    try await fixture.update(Self.connections("Handover"))
+    #expect(!hasNetAdmin && fixture.active(.degraded) == nil)
+    #expect(platform?.metalLBReason == .hostRulesOff && fixture.events.contains("HostRulesOff"))
+  }
+
+  @Test(arguments: Target.allCases)
+  func `A later policy removes the capability only with the next change`(target: Target)
+    async throws
+  {
+    try await fixture.install()
+    rejectNetAdmin(in: target)
+    try await fixture.reconcile()
+    #expect(hasNetAdmin)
+    try await fixture.update(["logLevel": "debug"])
+    #expect(!hasNetAdmin)
+  }
+
+  @Test func `A Pod that a later policy blocks is recreated without the capability`() async throws {
+    try await fixture.install()
+    rejectNetAdmin()
+    try fixture.setStatus(of: "speaker", ["currentNumberScheduled": 1])
+    try await fixture.reconcile()
+    #expect(!hasNetAdmin)
+  }
+
+  @Test(arguments: [KubernetesError.Failure.forbidden, .serverError], [true, false])
+  func `An unrelated failure of the dry run leaves the capability as it is`(
+    failure: KubernetesError.Failure, hadNetAdmin: Bool
+  ) async throws {
+    try await fixture.install(hadNetAdmin ? [:] : Self.connections("Reset"))
+    fixture.readError = {
+      guard case .admission = $0 else { return nil }
+      return KubernetesError(failure, detail: "unrelated")
+    }
+    try await fixture.update(["logLevel": "debug", "extensions": [:]])
+    #expect(hasNetAdmin == hadNetAdmin)
+  }
+
+  @Test func `A full quota does not withhold the capability`() async throws {
+    try await fixture.install(Self.connections("Reset"))
+    fixture.podRejection = { _ in "exceeded quota: pods" }
+    try await fixture.update(["extensions": [:]])
+    #expect(hasNetAdmin)
+  }
+
+  @Test func `On OpenShift, the SCC allows the capability before the dry run`() async throws {
+    fixture.platform = .openshift
+    try await fixture.install(Self.connections("Reset"))
+    fixture.podRejection = { [unowned fixture] pod in
+      let scc = fixture[SecurityContextConstraints.resource, "metallb-speaker"]
+      let allowed = scc?.value["allowedCapabilities"]?.arrayValue?.compactMap(\.stringValue)
+      return pod.spec?.addedCapabilities.isSubset(of: allowed ?? []) == true ? nil : "no SCC"
+    }
+    try await fixture.update(["extensions": [:]])
+    #expect(hasNetAdmin)
+  }
+
+  @Test func `A feature that requires the capability keeps it`() async throws {
+    rejectNetAdmin()
+    try await fixture.update(["extensions": ["icmpReplies": "Enabled"]])
+    #expect(hasNetAdmin)
+  }
+}
