@@ -19,11 +19,14 @@ extension Inspector {
     }
     let gateway = GatewayChecker(name, object)
     var services: [Service] = []
-    for (namespace, labels) in gateway.serviceSelectors where services.isEmpty {
+    for (namespace, labels) in gateway.serviceSelectors
+    where !services.contains(where: gateway.hasAddress) {
       do {
-        services = try await client.list(
+        let labeled = try await client.list(
           Service.self, namespace: namespace, options: ListOptions(labelSelector: labels)
         ).items
+        let serving = labeled.filter(gateway.hasAddress)
+        if services.isEmpty || !serving.isEmpty { services = serving.isEmpty ? labeled : serving }
       } catch let error as KubernetesError where error.isForbidden && namespace == nil {
         continue
       }

@@ -10,9 +10,13 @@ import Timekeeping
 
 /// Computes and executes plans that move addresses between nodes.
 extension Inspector {
-  /// - Parameter checksNextNodes: Whether to ask the other speakers whether their nodes can take over.
+  /// - Parameters:
+  ///   - checksNextNodes: Whether to ask the other speakers whether their nodes can take over.
+  ///   - needsCount: Whether to report a missing connection count even if the user has not asked for connection handover.
   /// - Throws: `InspectionError` if the node does not exist, or if the Services cannot be read.
-  package func drainPlan(for node: String, checksNextNodes: Bool = true) async throws -> DrainPlan {
+  package func drainPlan(for node: String, checksNextNodes: Bool = true, needsCount: Bool = false)
+    async throws -> DrainPlan
+  {
     let (cluster, services, endpoints) = try await readPlanInputs(draining: node)
     guard cluster.nodes?.contains(where: { $0.metadata.name == node }) == true else {
       throw InspectionError("node \"\(node)\" not found")
@@ -27,7 +31,10 @@ extension Inspector {
         node, services: services, endpoints: endpoints, in: cluster, readiness: readiness)
     }
     if cluster.hasConnectionHandover {
-      plan.heldConnections = try await heldConnections(on: node, in: cluster)
+      let held = try await heldConnections(on: node, in: cluster)
+      if held.count != nil || needsCount || cluster.requestsConnectionHandover {
+        plan.heldConnections = held
+      }
     }
     return plan
   }
@@ -44,11 +51,11 @@ extension Inspector {
       do {
         // The last plan is shown if addresses remain.
         let isLast = time.now >= deadline
-        let plan = try await drainPlan(for: node, checksNextNodes: isLast)
+        let plan = try await drainPlan(for: node, checksNextNodes: isLast, needsCount: true)
         switch plan.heldConnections {
         case .notCounted:
           throw InspectionError(
-            "cannot count the connections on \(node): set spec.extensions.failover.connections to Handover in the MetalLB resource"
+            "cannot count the connections on \(node): the speakers count them only with connection handover, which spec.extensions.failover.connections: Reset turns off"
           )
         case .forbidden: return plan
         case .counted, .unknown:

@@ -388,6 +388,13 @@ package struct Inspector: Sendable {
       }
     }
     if sendsProbes { try await refreshPods(in: &cluster, reader) }
+    cluster.lostNodes = cluster.missingSpeakerNodes(in: results.responses).filter {
+      results.queryFailures[$0] == .timedOut
+    }
+    if !cluster.lostNodes.isEmpty {
+      inventory?.updateAnnouncers(in: cluster)
+      endpoints = try await reader.endpoints(of: inventory?.servicesNeedingEndpoints ?? [])
+    }
     inventory?.applyEndpoints(endpoints, in: cluster)
     inventory?.isPartial = isPartial
     if sendsProbes, let current = inventory {
@@ -420,6 +427,14 @@ package struct Inspector: Sendable {
     of nodes: Set<String>?, in cluster: ClusterSnapshot, _ reader: ClusterReader
   ) async throws -> SpeakerQueryResults {
     var results = try await query([.state, .path], of: nodes, in: cluster, reader)
+    // A speaker outside the sample is either partitioned or on a failed node, which only its own response can show.
+    let missing = cluster.missingSpeakerNodes(in: results.responses).subtracting(nodes ?? [])
+    if nodes != nil, !missing.isEmpty {
+      let suspects = Set(missing.sorted().prefix(SpeakerResponseCache.sampleSize))
+      let more = try await query([.state, .path], of: suspects, in: cluster, reader)
+      results.responses.merge(more.responses) { $1 }
+      results.queryFailures.merge(more.queryFailures) { $1 }
+    }
     let conflicts = cluster.recordedConflicts.filter {
       $0.conflict.announced && results.queryFailures[$0.node] == nil
     }

@@ -62,6 +62,9 @@ package struct ClusterSnapshot: Sendable {
   /// The state of the nodes according to a speaker, or nil if no speaker has reported it. Without it, predictions are
   /// unverified.
   package var reportedNodes: [SpeakerResponse.Node]?
+  /// The nodes that Kubernetes still reports as ready, but whose speaker responds neither to the other speakers nor to
+  /// queries. Empty if the speakers were not queried.
+  package var lostNodes: Set<String> = []
   /// The ranks of the nodes for the addresses that are shared with `localSharing`. Empty if they were not looked up.
   package var sharingRanks: [IPAddress: SharingRanks] = [:]
   /// The groups of Services that hold one election, by address. Empty if they were not looked up.
@@ -237,9 +240,9 @@ package struct ClusterSnapshot: Sendable {
     return speakerIdentities.upstreamNodes.isEmpty ? nil : .upstream
   }
 
-  /// The nodes whose speaker is alive according to the API server.
+  /// The nodes whose speaker is alive according to the API server, except for the ``lostNodes``.
   package var liveSpeakerNodes: Set<String> {
-    SpeakerMembership.members(nodes: nodes ?? [], speakers: speakers)
+    SpeakerMembership.members(nodes: nodes ?? [], speakers: speakers).subtracting(lostNodes)
   }
 
   /// The speakers' view of the cluster. Without ``reportedNodes``, it is an estimate that assumes that every node has

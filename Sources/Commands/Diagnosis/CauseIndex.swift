@@ -7,7 +7,9 @@ struct CauseIndex {
     .incompleteInstallation: [.conflictingInstallation, .serviceAccountRecreated],
     .degraded: [.imageNotPulled, .componentNotReady, .serviceAccountRecreated, .rejectedByFRR],
     .componentNotReady: [.imageNotPulled],
-    .webhookUnavailable: [.imageNotPulled, .componentNotReady, .incompleteInstallation],
+    .webhookUnavailable: [
+      .imageNotPulled, .componentNotReady, .incompleteInstallation, .speakerUnresponsive,
+    ],
     .noPool: [.imageNotPulled, .componentNotReady, .objectRejected],
     .webhookUnreachable: [
       .componentNotReady, .incompleteInstallation, .speakerUnresponsive, .forwardingDisabled,
@@ -20,7 +22,7 @@ struct CauseIndex {
     .poolsFull: [.unknownAnnotation],
     .quarantined: [.unknownAnnotation],
     .noNode: [.componentNotReady],
-    .noOwner: [.imageNotPulled, .componentNotReady, .noNode, .sessionDown],
+    .noOwner: [.imageNotPulled, .componentNotReady, .noNode, .sessionDown, .speakerUnresponsive],
     .noNeighborReply: [.componentNotReady],
     .sessionDown: [.imageNotPulled, .componentNotReady],
     .multipleOwners: [.speakerUnresponsive, .speakersPartitioned],

@@ -109,6 +109,27 @@ extension CommandBuilder {
     ]
   }
 
+  /// Returns advice for a missing MetalLB resource. Only Helm has a record of its settings.
+  func restoreMetalLBAdvice(in namespace: String, helmRelease: String?, isOperatorReady: Bool)
+    -> Advice
+  {
+    guard let release = helmRelease else {
+      return .nextStep(
+        "apply the MetalLB resource from your files or your backup, or create one with the default settings",
+        command: apply(MetalLB.resource, MetalLB.singletonName, in: namespace, spec: nil))
+    }
+    // A rollback to the current revision recreates its objects, and needs no copy of the chart.
+    let command: ShellCommand =
+      "helm -n \(namespace) rollback \(release) $(helm -n \(namespace) get all \(release) --template '{{.Release.Version}}')"
+    // Helm's connection options differ from those of kubectl.
+    guard clusterOptions == "", isOperatorReady else {
+      return .nextStep(
+        "with Helm connected to this cluster, apply the current revision of the release again",
+        command: command)
+    }
+    return .fix(command, caveat: "this also reverts manual changes to the release's other objects")
+  }
+
   /// Returns advice to create a pool, with example addresses for the user to replace.
   func createPoolAdvice(in namespace: String) -> Advice {
     let spec: JSONValue = ["addresses": ["192.0.2.240-192.0.2.250"]]

@@ -52,6 +52,8 @@ package struct Finding: Sendable, Hashable {
   /// The consequence for the Service, as in `no node is announcing 192.0.2.3`. A warning with a headline makes the
   /// result inconclusive.
   package var headline: String?
+  /// Whether a healthy installation can also have this finding until its Pods have started.
+  var isPartOfStartup = false
 
   package init(
     _ state: CheckState, _ reason: FindingReason?, _ subject: FindingSubject, _ message: String,

@@ -8,7 +8,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case foreignAddress = "ForeignAddress"
   /// Another controller keeps overwriting the Service's status.
   case statusOverwritten = "StatusOverwritten"
-  /// An address requested by a Gateway is missing from the Gateway's Service.
+  /// A Gateway's address is missing from the Gateway's Service.
   case gatewayAddressMissing = "GatewayAddressMissing"
   /// An address in `spec.externalIPs` is not announced.
   case externalIPNotAnnounced = "ExternalIPNotAnnounced"

@@ -77,7 +77,9 @@ package struct StatusReport: Sendable {
     self.inventory = inventory
     self.readIssues = readIssues
     let timeouts = queryFailures.filter { $0.value == .timedOut }
-    unresponsiveNodes = cluster.liveSpeakerNodes.intersection(timeouts.keys).sorted()
+    unresponsiveNodes = cluster.liveSpeakerNodes.union(cluster.lostNodes).intersection(
+      timeouts.keys
+    ).sorted()
     pools = cluster.configuration.pools.map { Pool($0, in: cluster, inventory: inventory) }
     let sessions = SessionReport(cluster, responses: responses, queryFailures: timeouts)
     if !cluster.areSpeakersDisabled {
@@ -116,12 +118,12 @@ package struct StatusReport: Sendable {
 
   /// Returns the first problem that may delay a step of `install`.
   ///
-  /// No step needs a pool. Webhooks normally fail until their Pods and routes are ready, so they count only after
-  /// the timeout.
+  /// No step needs a pool. Warnings, and failures that are normal until the Pods have started, count only after the
+  /// timeout.
   package func causeOfDelay(hasTimedOut: Bool) -> Finding? {
-    var expected: [FindingReason?] = [.noPool]
-    if !hasTimedOut { expected += [.webhookUnavailable, .webhookUnreachable] }
-    return problems.first { !expected.contains($0.reason) }
+    problems.first {
+      $0.reason != .noPool && (hasTimedOut || $0.state == .failed && !$0.isPartOfStartup)
+    }
   }
 
   /// Whether clients need a route to a layer 2 pool, and no connection has shown that they have one.

@@ -26,6 +26,7 @@ extension Installer {
     }
     if let failure = target.sharedAccountFailure(installed) { try require([failure]) }
     write("\n" + affectedServicesText(target.loadBalancers) + "\n")
+    write(try await settingsText(in: namespace))
     guard confirm() else {
       write("Nothing was changed. To uninstall without a prompt, add --yes.\n")
       throw Stopped()
@@ -71,6 +72,20 @@ extension Installer {
     guard !table.isEmpty else { return "No Service has an address from MetalLB.\n" }
     return "These Services will become unreachable at their external addresses:\n\n"
       + table.text(style)
+  }
+
+  /// Returns the MetalLB resource in a form that can be applied again. Empty if the resource has no settings.
+  private func settingsText(in namespace: String) async throws -> TerminalText {
+    let (kind, name) = (MetalLB.resource, MetalLB.singletonName)
+    guard let spec = try await client.find(kind, name, namespace: namespace)?["spec"],
+      spec.objectValue?.isEmpty == false
+    else { return "" }
+    let object: JSONValue = [
+      "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
+      "metadata": ["name": .string(name), "namespace": .string(namespace)], "spec": spec,
+    ]
+    return try "These settings will be deleted. Save them if you want to install MetalLB again:\n\n"
+      + object.terminalYAML() + "\n"
   }
 
   private func removeWorkloads(from target: InstallTarget) async throws {

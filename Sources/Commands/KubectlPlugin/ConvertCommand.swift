@@ -28,10 +28,15 @@ package struct ConvertCommand: AsyncParsableCommand {
         # Convert a vendor pack to Helm values
         kubectl metallb convert -f pack.yaml --output-file values.yaml
 
-        # Migrate a running cluster, and check that the ConfigMap can be deleted
-        kubectl metallb convert --from-cluster | kubectl apply -f -
-        kubectl metallb plan --delete configmap/config
-        kubectl -n metallb-system delete configmap config
+        # Replace the AddressPools of a running cluster, if the plan finds that no Service is affected
+        kubectl metallb convert --from-cluster | kubectl apply -f - &&
+          kubectl metallb plan --delete "$(kubectl -n metallb-system get addresspools -o name)" &&
+          kubectl -n metallb-system delete addresspools --all
+
+        # Replace a ConfigMap that you maintain yourself
+        kubectl metallb convert --from-cluster | kubectl apply -f - &&
+          kubectl metallb plan --delete configmap/config &&
+          kubectl -n metallb-system delete configmap config
       """)
 
   @Option(

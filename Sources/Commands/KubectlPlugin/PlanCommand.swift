@@ -28,7 +28,7 @@ package struct PlanCommand: AsyncParsableCommand {
       The plan also lists Services that would be announced with a new protocol, on a new interface or to a new BGP peer. \
       This is disruptive only if it is known to fail, or happens temporarily because of the order of the objects.
 
-      If connection handover is enabled, --drain also shows how many open connections the node holds. With --wait, the \
+      If connection handover is active, --drain also shows how many open connections the node holds. With --wait, the \
       command exits with 0 as soon as the node announces no address and holds no connection. When the timeout expires, \
       it exits with 3 if addresses or connections remain, 2 if an address has no other eligible node, and 1 if the \
       connections cannot be counted.

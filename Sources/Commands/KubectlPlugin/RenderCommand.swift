@@ -18,7 +18,7 @@ package struct RenderCommand: ParsableCommand {
       """,
     subcommands: [
       RenderInstallCommand.self, RenderWorkloadsCommand.self, RenderDashboardCommand.self,
-      RenderLeftoversCommand.self,
+      RenderRulesCommand.self, RenderLeftoversCommand.self,
     ])
 
   package init() {}

@@ -7,8 +7,9 @@ struct UninstallCommand: AsyncParsableCommand {
     commandName: "uninstall",
     abstract: "Remove MetalLB, but keep its CRDs and pools.",
     discussion: """
-      Lists the Services that will become unreachable, and asks for confirmation. Then deletes the MetalLB resource, \
-      the workloads and the operator. The CRDs, the namespace, and your pools, advertisements and peers remain. \
+      Lists the Services that will become unreachable, prints the settings of the MetalLB resource, and asks for \
+      confirmation. Then deletes that resource, the workloads and the operator. \
+      The CRDs, the namespace, and your pools, advertisements and peers remain. \
       Installations from upstream MetalLB, Helm, OLM or GitOps tools are never changed.
 
       Exits with 0 if MetalLB is no longer installed, 2 if a check failed, you did not confirm or the timeout expired, \

@@ -23,13 +23,19 @@ extension DrainPlan {
       let names = undeterminedServices.sorted().map(\.description).formattedList()
       text += style.paragraph("Cannot determine whether \(node) announces \(names).")
     }
-    let movesOnShutdown = rows.contains { !$0.movesOnCordon && !$0.nextNodes.isEmpty }
-    if rows.contains(where: { !$0.nextNodes.isEmpty }) {
+    let moving = rows.filter { !$0.nextNodes.isEmpty }
+    let movingLate = moving.filter { !$0.movesOnCordon }
+    if !moving.isEmpty {
       let outlook =
         heldConnections == .notCounted
         ? "may break" : "continue while the node runs, if connection handover covers their Service"
       text += style.paragraph(
-        "When an address moves, new connections immediately use the next node. Open connections through \(node) \(outlook)."
+        "When an address moves, new connections immediately use the next node. Open connections through \(node) \(outlook). Connections to evicted Pods end with those Pods."
+      )
+    }
+    if movingLate.contains(where: \.movesOnEviction) {
+      text += style.paragraph(
+        "With externalTrafficPolicy Local, an address moves when the Service's last Pod on \(node) is evicted. The Pod of a DaemonSet is not evicted, so its address moves on shutdown."
       )
     }
     for case (let doubt?, let affected) in rows.groups(by: \.doubt) {
@@ -37,7 +43,12 @@ extension DrainPlan {
       text += style.paragraph(
         "\(affected[0].fails ? "Would fail" : "Not verified"): \(names): \(doubt).")
     }
-    if movesOnShutdown {
+    if !moving.isEmpty {
+      text += style.paragraph(
+        "Not checked: whether the next nodes forward connections, because none was sent through them, and whether the evicted Pods can start on other nodes."
+      )
+    }
+    if !movingLate.isEmpty {
       text += style.paragraph(
         "To move addresses as soon as the node is cordoned, set spec.extensions.failover.drainOn to [Cordoned] in the MetalLB resource."
       )
@@ -74,11 +85,13 @@ extension DrainPlan.Row: ReportRow {
     .init(key: "nextNodes") { .list($0.nextNodes) },
     .init(column: "MOVES") {
       guard $0.nextNodes.isEmpty else {
-        return .text($0.movesOnCordon ? "on cordon" : "on shutdown")
+        return .text(
+          $0.movesOnCordon ? "on cordon" : $0.movesOnEviction ? "on eviction" : "on shutdown")
       }
       return .text($0.followsPod ? "with its Pod" : "never")
     },
     .init(key: "movesOnCordon") { .bool($0.movesOnCordon) },
+    .init(key: "movesOnEviction") { .bool($0.movesOnEviction) },
     .init(key: "followsPod") { .bool($0.followsPod) },
     .init(key: "message") { .text($0.doubt) },
   ]

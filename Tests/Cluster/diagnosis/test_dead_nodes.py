@@ -33,3 +33,22 @@ def test_only_live_nodes_count_as_announcers(lab, installation):
             assert "node-1" in [item["status"]["node"] for item in lab.api.list("ServiceBGPStatus")]
             cli.expect("plan --drain node-2", "no other eligible node", status=2)
         eventually(lambda: check("node-1", "node-2"), "all commands count a node that has only lost its kubelet")
+
+
+@pytest.mark.parametrize("policy", ["Keep", "MarkNotReady"])
+def test_status_names_a_crashed_node_before_kubernetes_notices(lab, installation, policy):
+    installation.set_extensions(failover={"failedNodePods": policy})
+    installation.create_layer2_pool()
+    installation.deploy(replicas=1)
+    installation.expose("web", policy="Local")
+    node = installation.announcing_node()
+    cli = installation.cli
+
+    def check():
+        [problem] = cli.report("status")["problems"]
+        assert problem["reason"] == "SpeakerUnresponsive" and f"node {node}" in problem["message"]
+        [row] = cli.report("status services web")
+        assert row["state"] != "announced" and not row["owners"]
+
+    with faults.hidden_from_kubernetes(lab, node), faults.isolated(lab, node):
+        eventually(check, "status names only the failed node")

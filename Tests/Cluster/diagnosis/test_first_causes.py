@@ -60,6 +60,7 @@ def test_advice_completes_and_restores_an_installation(empty_lab):
 
     empty_lab.api.delete("MetalLB", "metallb")
     expect_cause(cli, "ComponentNotReady", "waiting for a MetalLB resource")
+    assert not cli.report("status")["problems"][0]["fixes"], "an empty resource would not restore the settings"
     cli.expect("uninstall --yes")
     run(expect_cause(cli, "NotInstalled", "not installed").replace("IMAGE", image))
     expect_healthy(cli, empty_lab.address())

@@ -199,7 +199,7 @@ def cluster(shared_control_plane):
         metallb_object("BGPPeer", "router", myASN=64512, peerASN=64513, peerAddress="192.0.2.1", bfdProfile="fast"),
         new_object("frrk8s.metallb.io/v1beta1", "FRRConfiguration", "metallb-first", NAMESPACE, {"metallb.io/node": "first"}),
         new_object("v1", "ConfigMap", "config", NAMESPACE, data={"config": json.dumps({"address-pools": [old_pool]})}),
-        new_object("gateway.networking.k8s.io/v1", "Gateway", "shop", spec={}),
+        new_object("gateway.networking.k8s.io/v1", "Gateway", "shop", spec={"addresses": [{"value": "192.0.2.240"}]}),
         new_object("metallb.io/v1beta1", "ConfigurationState", "controller", NAMESPACE),
     )
     api.patch("IPAddressPool", "default", status={"observedGeneration": 1, "availableIPv4": 7})

@@ -7,6 +7,7 @@ import yaml
 
 from harness import NAMESPACE, ROOT
 from harness.api import metallb_object, new_object, plural, schemaless_crd
+from harness.cli import CLI
 from harness.commands import run
 from harness.installers import CHART, OPERATOR, WEBHOOK_SERVER, Helm, environment, limit_range, node_affinity, pod_spec, workload
 
@@ -88,6 +89,15 @@ def test_helm_installs_upgrades_rolls_back_and_uninstalls_the_chart(api, helm, s
         assert api.get("MetalLB", "metallb")["spec"] == {"logLevel": "warn"}
         helm.run("rollback")
         assert api.get("MetalLB", "metallb")["spec"]["controllerNodeSelector"] == {"role": "infra"}
+
+    with subtests.test("the advice for a deleted MetalLB resource restores its settings"):
+        spec = api.get("MetalLB", "metallb")["spec"]
+        api.delete("MetalLB", "metallb")
+        api.patch("Deployment", OPERATOR, NAMESPACE, status={"replicas": 1, "readyReplicas": 1})
+        problems = CLI().report("status --no-probe")["problems"]
+        [problem] = [problem for problem in problems if "waiting for a MetalLB resource" in problem["message"]]
+        run(problem["fixes"][0])
+        assert api.get("MetalLB", "metallb")["spec"] == spec
 
     with subtests.test("uninstalling removes the operator and keeps the pools"):
         helm.uninstall()

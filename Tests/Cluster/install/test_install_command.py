@@ -4,6 +4,7 @@ import json
 import re
 
 import pytest
+import yaml
 
 from harness import NAMESPACE, ROOT
 from harness.api import metallb_object, new_object
@@ -265,7 +266,8 @@ def test_uninstall_asks_first_and_keeps_only_the_configuration(control_plane, ap
     wait_until(lambda: "waiting for the operator" in metallb("install --timeout=0", status=2), "the manifest is applied")
     api.wait_for_crds()
     pool = metallb_object("IPAddressPool", "default", addresses=["192.0.2.240/28"])
-    api.apply(metallb_object("MetalLB", "metallb"), SPEAKERS, pool, metallb_object("BGPAdvertisement", "routed"))
+    settings = {"logLevel": "debug", "extensions": {"failover": {"drainOn": ["Cordoned"]}}}
+    api.apply(metallb_object("MetalLB", "metallb", **settings), SPEAKERS, pool, metallb_object("BGPAdvertisement", "routed"))
     for name, annotations in ("ours", {"metallb.io/ip-allocated-from-pool": "default"}), ("theirs", None):
         spec = {"type": "LoadBalancer", "ports": [{"port": 80}]}
         api.apply(new_object("v1", "Service", name, NAMESPACE, annotations=annotations, spec=spec))
@@ -280,6 +282,7 @@ def test_uninstall_asks_first_and_keeps_only_the_configuration(control_plane, ap
     for reply in "", "\n", "n\n":
         prompt = metallb("uninstall", status=2, input=reply)
         assert f"{NAMESPACE}/ours" in prompt and "theirs" not in prompt
+        assert yaml.safe_load(re.search(r"(?ms)^apiVersion:.*?^$", prompt)[0])["spec"] == settings
     assert api.list("MetalLB")
 
     assert "MetalLB is uninstalled" in metallb("uninstall", input="y\n")

@@ -1,6 +1,7 @@
 """Follows the procedures from upstream's older documentation that docs/reference/differences.md lists as working unchanged."""
 
 import os
+import re
 
 import pytest
 import yaml
@@ -11,7 +12,7 @@ from harness.cli import CLI
 from harness.commands import run
 from harness.installation import operator_manifest
 from harness.openshift import ASSIGNED_UID, simulated_openshift
-from harness.traffic import wait_until_serving
+from harness.traffic import Requests, Streams, wait_until_serving
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.release
@@ -92,3 +93,25 @@ def test_the_oldest_configmap_format_configures_pools_peers_and_communities(lab,
             run(f"kubectl -n {NAMESPACE} rollout restart deploy/controller ds/speaker")
             installation.wait_until_available()
             wait_for_sandbox("198.51.100.160")
+
+
+def test_the_commands_in_the_help_of_convert_replace_addresspools_without_a_lost_request(lab, installation):
+    api = lab.api
+    api.apply(
+        metallb_object("AddressPool", "layer2", protocol="layer2", addresses=[lab.ranges[4]]),
+        metallb_object("AddressPool", "bgp", protocol="bgp", addresses=["198.51.100.64/30"], autoAssign=False),
+        metallb_object("BGPPeer", "router", myASN=64513, peerASN=64512, peerAddress=lab.host_address("router")),
+    )
+    installation.deploy()
+    addresses = [installation.expose(pool, pool, ipFamilyPolicy="SingleStack")[0] for pool in ("layer2", "bgp")]
+    lab.wait_for_routes(addresses[1:])
+    wait_until_serving(addresses)
+    commands = re.search(r"(?s)# Replace the AddressPools.*?\n(.*?)\n\s*\n", run("COLUMNS=200 metallb convert --help"))[1]
+    with Streams(addresses) as streams, Requests(addresses, connect_timeout=3, timeout=30) as requests:
+        run(commands)
+        wait_until(lambda: not api.find("ConfigMap", "config", NAMESPACE), "the operator has removed its ConfigMap")
+        installation.cli.expect("status --wait 1m")
+        assert not streams.broken()
+    assert not requests.failures()
+    assert not api.list("AddressPool")
+    assert [api.wait_for_addresses(pool)[0] for pool in ("layer2", "bgp")] == addresses

@@ -108,6 +108,16 @@ import Timekeeping
         ]))
       #expect(
         try await inspector.explain(gateway: name).map(\.service.service) == [fixture.serviceName])
+      // A Service with the Gateway's address takes precedence over a Service with more specific labels.
+      var spec = Service.Spec(type: "LoadBalancer")
+      spec.ports = [Service.Port(port: 80)]
+      let metadata = ObjectMeta(name: "lookalike", namespace: namespace, labels: labels)
+      _ = try await client.create(Service(metadata: metadata, spec: spec))
+      _ = try await client.patch(
+        kind, "public", namespace: namespace,
+        .merge(["status": ["addresses": [["value": "192.0.2.3"]]]]))
+      #expect(
+        try await inspector.explain(gateway: name).map(\.service.service) == [fixture.serviceName])
     }
   }
 
@@ -341,11 +351,10 @@ import Timekeeping
     }
   }
 
-  /// Enables connection handover in a new MetalLB resource.
-  private func enableHandover(_ fixture: Fixture) async throws {
+  private func disableHandover(_ fixture: Fixture) async throws -> MetalLB {
     var spec = MetalLB.Spec()
-    spec.extensions = .init(failover: .init(connections: .handover))
-    _ = try await fixture.cluster.client.create(
+    spec.extensions = .init(failover: .init(connections: .reset))
+    return try await fixture.cluster.client.create(
       MetalLB(
         metadata: ObjectMeta(name: MetalLB.singletonName, namespace: fixture.cluster.namespace),
         spec: spec))
@@ -356,10 +365,16 @@ import Timekeeping
   {
     try await withFixture { fixture in
       let (inspector, node) = (fixture.inspector(), fixture.nodeNames[1])
+      let metalLB = try await disableHandover(fixture)
       await #expect(throws: InspectionError.self) {
         _ = try await inspector.waitUntilDrained(node, timeout: .seconds(600))
       }
-      try await enableHandover(fixture)
+      try await fixture.cluster.client.delete(metalLB)
+      // Without a wait, handover that is merely inactive is not mentioned.
+      let inactive = try await withFakeSpeakers(fixture, change: { _ in }) {
+        try await inspector.drainPlan(for: node)
+      }
+      #expect(inactive.heldConnections == .notCounted)
       let counts = Mutex<[Int?]>([2, nil, 0])
       let change = { @Sendable (response: inout SpeakerResponse) in
         response.handover = .init(

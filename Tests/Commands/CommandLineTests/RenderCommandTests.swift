@@ -21,6 +21,13 @@ import Testing
     #expect(outcome.output.contains("example.org/metallb:1@sha256:aaaa"))
   }
 
+  @Test func `The rule file has the alerts of the PrometheusRule`() async throws {
+    let outcome = try await MetalLBBinary.run(["render", "rules", "--metallb-namespace", "lb"])
+    #expect(outcome.isSuccess && outcome.output.hasPrefix("groups:\n"), "\(outcome.errorOutput)")
+    #expect(outcome.output.ranges(of: "- alert: MetalLB").count == 23)
+    #expect(outcome.output.contains("lb|") && !outcome.output.contains("metallb-system"))
+  }
+
   @Test(arguments: ["kubernetes", "openshift"])
   func `Manifests use the image tag of their version, so that kubelets use the preloaded image`(
     platform: String

@@ -19,6 +19,20 @@ import Testing
       .checks(of: shop.service, in: shop.snapshot, commands: CommandBuilder())
   }
 
+  @Test func `A Gateway that requests no address must publish that of its Service`() {
+    let shop = ShopCluster()
+    func check(publishing addresses: String...) -> Finding? {
+      let gateway: JSONValue = [
+        "status": ["addresses": .array(addresses.map { ["value": .string($0)] })]
+      ]
+      return GatewayChecker(NamespacedName(namespace: "shop", name: "public"), gateway)
+        .checks(of: shop.service, in: shop.snapshot, commands: CommandBuilder()).first
+    }
+    #expect(check(publishing: "192.0.2.8")?.state == .ok)
+    #expect(check(publishing: "192.0.2.9")?.state == .failed)
+    #expect(check()?.isInconclusive == true)
+  }
+
   @Test func `An ignored external IP is reported with the pool setting that enables it`() {
     let shop = ShopCluster { $0.service.spec?.externalIPs = ["192.0.2.9"] }
     let explanation = shop.explain()

@@ -49,6 +49,30 @@ import Testing
     #expect(check.advice.text(.plain).description.contains("maxNextHops") == (length > 16))
   }
 
+  @Test(arguments: [nil, MetalLB.ConnectionPolicy.reset])
+  func `Handover that the user has not asked for is never a problem`(
+    policy: MetalLB.ConnectionPolicy?
+  ) {
+    var shop = ShopCluster()
+    shop.metalLB = ShopCluster.metalLB(("PlatformSupported", .true, "NetAdminRejected", "rejected"))
+    shop.metalLB?.spec = MetalLB.Spec()
+    shop.metalLB?.spec?.extensions = .init(failover: .init(connections: policy))
+    func state(_ coverage: SpeakerResponse.Coverage?) -> CheckState? {
+      var response = SpeakerResponse(id: "1")
+      response.handover = .init(coverage: coverage)
+      let checks = shop.explain(ProbeReport(queryFailure: nil, responses: ["worker-2": response]))
+        .checks
+      return checks.first { $0.step == .handover }?.state
+    }
+    #expect(state(nil) == nil)
+    #expect(state(.covered(chain: [])) == (policy == nil ? .ok : nil))
+    for limitation in HandoverLimitation.allCases {
+      #expect(state(.notCovered(reason: limitation)) == (policy == nil ? .skipped : nil))
+    }
+    let inventory = ServiceInventory([shop.service], in: shop.snapshot)
+    #expect(StatusReport(shop.snapshot, inventory: inventory).problems == [])
+  }
+
   @Test func `Upstream speakers are reported without a query`() throws {
     let check = try handoverCheck([:]) { $0.runUpstreamSpeakers() }
     #expect(check.reason == .handoverLimited && check.message.contains("upstream"))

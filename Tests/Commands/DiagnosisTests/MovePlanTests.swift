@@ -103,6 +103,21 @@ import Testing
     #expect(!plan.text(.plain).description.contains("never"))
   }
 
+  @Test(arguments: [false, true])
+  func `An address with the policy Local moves when its Pod is evicted`(usesBGP: Bool) {
+    let shop = ShopCluster {
+      $0.service.spec?.externalTrafficPolicy = .local
+      if usesBGP { $0.configureBGP() }
+    }
+    let endpoints = [
+      shop.service.namespacedName: UsableEndpoints(hasAny: true, nodes: ["worker-1", "worker-2"])
+    ]
+    let plan = DrainPlan(
+      "worker-2", services: [shop.service], endpoints: endpoints, in: shop.snapshot)
+    #expect(plan.json["moves"]?[0]?["movesOnEviction"] == true)
+    #expect(plan.text(.plain).description.mentions("on eviction", "DaemonSet", "Not checked"))
+  }
+
   @Test func `With Balanced placement, a plan is inconclusive if the owners cannot be read`() {
     let shop = ShopCluster { $0.l2Advertisements = [Self.balancedAdvertisement()] }
     var cluster = shop.snapshot

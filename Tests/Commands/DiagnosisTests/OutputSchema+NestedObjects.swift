@@ -204,6 +204,10 @@ extension OutputSchema {
         "Whether the addresses move when the node is cordoned, rather than when it shuts down."
       ),
       (
+        "movesOnEviction", .boolean,
+        "Whether the node stops announcing as soon as its Pods of the Service are evicted."
+      ),
+      (
         "followsPod", .boolean,
         "Whether another node takes over only once it runs a Pod of the Service."
       ),

@@ -77,4 +77,27 @@ import Testing
       cluster.explain().text().description.hasPrefix(
         "Service shop/web is not working on port 80/UDP: "))
   }
+
+  @Test func `A guessed target port is a fix only if it may serve the same protocol`() {
+    func isFix(_ ports: [Service.Port], declaring name: String, _ number: Int) -> Bool {
+      var cluster = shop(ports, declaring: [(number, "TCP")])
+      cluster.servicePods[0].spec?.containers?[0].ports?[0].name = name
+      cluster.slicePorts = ports.dropFirst().map {
+        .init(name: $0.name, port: number, protocol: "TCP")
+      }
+      let advice = portChecks(cluster.explain()).flatMap(\.advice)
+      #expect(advice.first?.command?.contains("/spec/ports/0/targetPort") == true)
+      return !advice.fixes.isEmpty
+    }
+    #expect(isFix([.init(port: 80, targetPort: "htp")], declaring: "http", 8080))
+    #expect(isFix([.init(port: 443, targetPort: "https")], declaring: "websecure", 8443))
+    #expect(!isFix([.init(port: 443, targetPort: "https")], declaring: "http", 8080))
+    #expect(!isFix([.init(port: 443, targetPort: "proxy")], declaring: "web", 8080))
+    #expect(!isFix([.init(port: 80, targetPort: "http")], declaring: "https", 8443))
+    let two: [Service.Port] = [
+      .init(name: "metrics", port: 9090, targetPort: "metrics"),
+      .init(name: "web", port: 80, targetPort: "http"),
+    ]
+    #expect(!isFix(two, declaring: "http", 8080))
+  }
 }

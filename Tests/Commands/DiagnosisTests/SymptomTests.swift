@@ -1,3 +1,4 @@
+import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
@@ -114,5 +115,56 @@ struct SymptomTests {
     }
     let messages = StatusReport(shop.snapshot, inventory: nil).problems.map(\.message)
     #expect(messages.map { $0.contains(mention) } == (mention.isEmpty ? [] : [true]), "\(messages)")
+  }
+
+  @Test func `A waiting installation reports only Pods that have an error`() {
+    func cause(speakers: [Pod], daemonSets: [DaemonSet]) -> Finding? {
+      var cluster = ShopCluster { ($0.speakers, $0.metalLB) = (speakers, ShopCluster.metalLB()) }
+        .snapshot
+      cluster.components = InstalledComponents(
+        deployments: ["controller", "operator"].map { ShopCluster.deployment($0) },
+        daemonSets: daemonSets)
+      let report = StatusReport(cluster, inventory: nil)
+      #expect(report.causeOfDelay(hasTimedOut: true) != nil)
+      return report.causeOfDelay(hasTimedOut: false)
+    }
+    let one = [ShopCluster.speakerDaemonSet(ready: 0, of: 1)]
+    #expect(cause(speakers: [], daemonSets: []) == nil)
+    #expect(cause(speakers: [], daemonSets: [ShopCluster.speakerDaemonSet(ready: 0, of: 0)]) == nil)
+    #expect(cause(speakers: [], daemonSets: one) == nil)
+    for age in [1, 120] {
+      var slow = ShopCluster.speaker(on: "worker-1", isReady: false, waiting: "ContainerCreating")
+      slow.metadata.creationTimestamp = ShopCluster.now.advanced(by: .seconds(-age))
+      #expect(cause(speakers: [slow], daemonSets: one) == nil)
+    }
+    for reason in ["ErrImagePull", "CreateContainerConfigError", "CrashLoopBackOff"] {
+      let broken = ShopCluster.speaker(on: "worker-1", isReady: false, waiting: reason)
+      #expect(cause(speakers: [broken], daemonSets: one) != nil)
+    }
+  }
+
+  @Test(arguments: [false, true])
+  func `A crashed node is the only problem before Kubernetes notices it`(isMarkedNotReady: Bool) {
+    var shop = ShopCluster { $0.service.spec?.externalTrafficPolicy = .local }
+    shop.speakers[1] = ShopCluster.speaker(on: "worker-2", isReady: !isMarkedNotReady)
+    shop.speakers[1].status?.containerStatuses = [
+      ContainerStatus(name: "speaker", image: "a", ready: true, restartCount: 0)
+    ]
+    var response = SpeakerResponse(id: "1", version: "1")
+    response.state = .init(outcome: nil, reason: nil, links: [], members: 2)
+    response.state?.missingNodes = ["worker-2"]
+    var cluster = shop.snapshot
+    var inventory = ServiceInventory([shop.service], in: cluster)
+    cluster.lostNodes = cluster.missingSpeakerNodes(in: ["worker-1": response])
+    inventory.updateAnnouncers(in: cluster)
+    inventory.applyEndpoints(
+      [shop.service.namespacedName: UsableEndpoints(hasAny: true, nodes: ["worker-2"])], in: cluster
+    )
+    let report = StatusReport(
+      cluster, inventory: inventory, responses: ["worker-1": response],
+      queryFailures: ["worker-2": .timedOut])
+    #expect(inventory.rows.map(\.state) == [.notAnnounced])
+    #expect(report.problems.map(\.subject) == [.node("worker-2")])
+    #expect(report.problems.first?.message.mentions("node worker-2", "shop/web") == true)
   }
 }

@@ -17,6 +17,8 @@ package struct DrainPlan: Sendable {
     package var nextNodes: [String]
     /// Whether the addresses move as soon as the node is cordoned, instead of when its Pods terminate.
     package var movesOnCordon: Bool
+    /// Whether the node stops announcing as soon as its Pods of the Service are evicted, as with the policy `Local`.
+    package var movesOnEviction: Bool
     /// Whether no other node can take over only because none has a Pod of the Service.
     package var followsPod = false
     var outcome = AnnouncementForecast.Outcome.safe
@@ -104,7 +106,8 @@ package struct DrainPlan: Sendable {
       func addRow(_ addresses: [IPAddress], _ way: AnnouncementProtocol, nextNodes: [String]) {
         var row = Row(
           service: name, addresses: addresses, announcementProtocol: way, nextNodes: nextNodes,
-          movesOnCordon: movesOnCordon)
+          movesOnCordon: movesOnCordon,
+          movesOnEviction: service.spec?.externalTrafficPolicy == .local)
         if !nextNodes.isEmpty {
           row.outcome =
             switch way {

@@ -33,7 +33,7 @@ extension ClusterSnapshot {
   /// The Pods of MetalLB's components, sorted by name. Terminated Pods are omitted, and so are the unready
   /// Pods of a deleted workload.
   package var componentPods: [ComponentPod] {
-    let unreadyNodes = Set(knownNodes.filter { !$0.isReady }.map(\.metadata.name))
+    let unreadyNodes = Set(knownNodes.filter { !$0.isReady }.map(\.metadata.name)).union(lostNodes)
     return (pods ?? []).sortedByName().compactMap { pod in
       guard let component = pod.component, !pod.isLeftover(now: now) else { return nil }
       guard pod.isReady || components?.missingComponents.contains(component) != true else {

@@ -24,6 +24,8 @@ extension ObjectMeta {
   package var isManagedByOLM: Bool {
     ["olm.owner", "olm.operatorframework.io/owner-name"].contains(where: labels.keys.contains)
   }
+
+  var helmRelease: String? { annotations["meta.helm.sh/release-name"] }
 }
 
 extension LiveObject {
@@ -32,7 +34,7 @@ extension LiveObject {
     if metadata.isManagedByOLM {
       return OtherOwner(name: "the Operator Lifecycle Manager", page: "olm.md")
     }
-    return metadata.annotations["meta.helm.sh/release-name"].map {
+    return metadata.helmRelease.map {
       OtherOwner(name: "the Helm release \($0)", page: "helm.md")
     }
   }

@@ -34,6 +34,8 @@ package struct InstalledComponents: Sendable, Hashable {
   private(set) var speakerPlacement = PodSpec()
   /// The tolerations of the speakers, or nil if their DaemonSet is unknown.
   private(set) var speakerTolerations: [Toleration]?
+  /// The Helm release that has installed the operator, if any.
+  package private(set) var helmRelease: String?
   private var recordedVersion: String?
 
   /// - Parameters:
@@ -47,7 +49,10 @@ package struct InstalledComponents: Sendable, Hashable {
       guard let name = MetalLBComponent(deployment.metadata),
         [.operator, .controller].contains(name)
       else { continue }
-      if name == .operator { recordedVersion = deployment.metadata.labels[ProductVersion.label] }
+      if name == .operator {
+        recordedVersion = deployment.metadata.labels[ProductVersion.label]
+        helmRelease = deployment.metadata.helmRelease
+      }
       if name == .controller { loadBalancerClass = containers.optionValue("lb-class") ?? "" }
       all.append(
         Component(

@@ -14,6 +14,11 @@ extension Pod {
     return !isReady && !hasFailed && now.duration(since: created) < OwnershipTiming.restartTimeout
   }
 
+  /// Whether a container has failed, or the scheduler has found no node. Other Pods that are not ready may only be slow.
+  package var hasStartupError: Bool {
+    containerError != nil || lastRestart != nil || condition("PodScheduled")?.status == .false
+  }
+
   /// The restarts of one container.
   package struct Restart {
     package var container: String

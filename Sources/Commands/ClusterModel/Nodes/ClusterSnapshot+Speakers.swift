@@ -25,7 +25,7 @@ extension ClusterSnapshot {
       return hasJustChanged == true || pod.isStartingOrStopping(now: now)
     }
     let readyNodes = (nodes ?? []).filter(\.isReady).map(\.metadata.name)
-    return Set(restarting.compactMap(\.daemonNode)).intersection(readyNodes)
+    return Set(restarting.compactMap(\.daemonNode)).intersection(readyNodes).subtracting(lostNodes)
   }
 
   /// The reason why no speaker in the cluster can be queried.
@@ -40,13 +40,21 @@ extension ClusterSnapshot {
     }
   }
 
-  /// Whether connection handover is enabled in the MetalLB resource. For installations without the operator, the
-  /// setting is read from the speaker Pods.
+  /// Whether connection handover is enabled. It is by default, unless only upstream's speakers run.
   package var hasConnectionHandover: Bool {
-    if let metalLB { return metalLB.spec?.extensions?.hasConnectionHandover == true }
+    guard let connectionPolicy else { return distribution != .upstream && !areSpeakersDisabled }
+    return connectionPolicy != .reset
+  }
+
+  /// Whether the user has asked for connection handover. Only then is inactive handover a problem.
+  package var requestsConnectionHandover: Bool { connectionPolicy == .handover }
+
+  /// The user's setting, if any. For installations without the operator, it is read from the speaker Pods.
+  private var connectionPolicy: MetalLB.ConnectionPolicy? {
+    if let metalLB { return metalLB.spec?.extensions?.failover?.connections }
     let variables = (speakers ?? []).flatMap { $0.spec?.containers ?? [] }.flatMap { $0.env ?? [] }
-    return variables.contains {
-      $0.name == ExtensionVariable.connectionHandover && $0.value == FeatureState.enabled.rawValue
+    return variables.first { $0.name == ExtensionVariable.connectionHandover }.map {
+      $0.value == FeatureState.disabled.rawValue ? .reset : .handover
     }
   }
 
@@ -75,6 +83,7 @@ extension ClusterSnapshot {
   package func speakerState(on node: String) -> SpeakerState {
     guard canReadPods else { return .unknown }
     guard let pod = speaker(on: node) else { return .missing }
+    guard !lostNodes.contains(node) else { return .notReady("not responding") }
     return pod.isReady ? .ready : .notReady(pod.notReadyReason)
   }
 

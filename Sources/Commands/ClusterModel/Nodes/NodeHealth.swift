@@ -10,7 +10,7 @@ package enum NodeHealth: Sendable, Hashable {
   case speakerStopped(keepsRoutes: Bool)
   /// The Node is not ready, and no speaker has reported whether it is alive. Possibly, only its kubelet has failed.
   case unconfirmed
-  /// The Node was deleted, or it is not ready and has left the gossip cluster.
+  /// The Node was deleted, or it has left the gossip cluster and either is not ready or does not respond.
   case down
 
   func canAnnounce(_ announcementProtocol: AnnouncementProtocol) -> Bool {
@@ -51,6 +51,8 @@ extension ClusterSnapshot {
       table.known[name] =
         if live.contains(name) {
           .up
+        } else if lostNodes.contains(name) {
+          .down
         } else if node.isReady {
           speakerHealth(on: name)
         } else {
@@ -67,6 +69,18 @@ extension ClusterSnapshot {
     guard let reportedNodes else { return [] }
     return liveSpeakerNodes.subtracting(reportedNodes.map(\.name)).subtracting(
       restartingSpeakerNodes)
+  }
+
+  /// Returns the ready nodes that the responding speakers miss, although the kubelet last reported a working speaker.
+  package func missingSpeakerNodes(in responses: [String: SpeakerResponse]) -> Set<String> {
+    let readyNodes = knownNodes.filter(\.isReady).map(\.metadata.name)
+    let restarting = restartingSpeakerNodes
+    return Set(responses.values.flatMap(\.missingNodes)).intersection(readyNodes).filter { node in
+      guard let pod = speaker(on: node), pod.metadata.deletionTimestamp == nil else { return false }
+      guard !pod.isReady else { return !restarting.contains(node) }
+      // With `MarkNotReady`, the controller changes the conditions of a failed node's Pods, but not their containers.
+      return pod.status?.containerStatuses?.allSatisfy(\.ready) == true
+    }
   }
 
   /// Adopts the view of the nodes that has the most members, because a partitioned speaker sees only some of them.

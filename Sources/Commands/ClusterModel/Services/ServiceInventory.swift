@@ -153,6 +153,12 @@ package struct ServiceInventory: Sendable {
     }
   }
 
+  /// Determines the announcers again, after the health of nodes has changed.
+  package mutating func updateAnnouncers(in cluster: ClusterSnapshot) {
+    let model = AnnouncementModel(cluster)
+    for index in rows.indices { rows[index].update(from: model, endpoints: nil) }
+  }
+
   /// The Services whose endpoints must be read to determine their state.
   package var servicesNeedingEndpoints: [NamespacedName] { rows.filter(needsEndpoints).map(\.name) }
 

@@ -148,12 +148,13 @@ extension ClusterRules {
     guard cluster.metalLB != nil || !cluster.canRead(MetalLB.resource) else {
       return problem(
         ": the operator is waiting for a MetalLB resource",
-        .command(
-          commands.apply(MetalLB.resource, MetalLB.singletonName, in: namespace, spec: nil),
-          fixesProblem: manager.readyCount > 0,
-          otherwise: "when the operator is ready, create the resource"))
+        commands.restoreMetalLBAdvice(
+          in: namespace, helmRelease: components.helmRelease,
+          isOperatorReady: manager.readyCount > 0))
     }
-    return problem("", inspectMetalLBResourceAdvice)
+    var finding = problem("", inspectMetalLBResourceAdvice)
+    finding[0].isPartOfStartup = true
+    return finding
   }
 
   /// Reports workloads that are scaled to zero Pods.
@@ -179,7 +180,10 @@ extension ClusterRules {
           message += ": \(rejection)"
           advice = inspectAdvice(for: component)
         }
-        return Finding(.failed, .componentNotReady, object, message, advice: [advice])
+        var finding = Finding(.failed, .componentNotReady, object, message, advice: [advice])
+        // A new DaemonSet has no status yet. If no node matches, the MetalLB resource becomes degraded.
+        finding.isPartOfStartup = cluster.podRejectionMessage(for: component) == nil
+        return finding
       case .frrK8s, .webhookServer, .statusCleaner, .speakerImage: return nil
       }
     }

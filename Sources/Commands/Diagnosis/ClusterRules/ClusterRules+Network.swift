@@ -165,11 +165,12 @@ extension ClusterRules {
     let missing = Set(speakerResponses.values.flatMap(\.missingNodes))
       .subtracting(cluster.restartingSpeakerNodes)
     return unresponsiveNodes.filter(missing.contains).map { node in
-      Finding(
+      let pods = componentPods.filter { $0.state == .nodeNotReady(node) }
+      return Finding(
         .failed, .speakerUnresponsive, .node(node),
-        "the speaker on \(node) does not respond to queries or to the other speakers",
+        "node \(node) has probably failed: its speaker does not respond to queries or to the other speakers",
         advice: commands.unresponsiveSpeakerAdvice(on: node, in: cluster),
-        affects: [.speaker(node: node), .gossip])
+        affects: [.speaker(node: node), .gossip] + impact(of: pods))
     }
   }
 
@@ -254,7 +255,7 @@ extension ClusterRules {
     if let condition {
       // A supported platform can still have findings, such as a rejected priority class.
       let hasNoFindings =
-        condition.message.isEmpty || condition.metalLBReason == .supportedWithAdvice
+        condition.message.isEmpty || condition.metalLBReason?.isInformational == true
       guard condition.status != .true || !hasNoFindings else { return problems }
       return problems + [
         Finding(

@@ -8,7 +8,7 @@ extension ClusterRules {
   private static let crashLoopWindow = Duration.seconds(600)
 
   /// Returns what is affected if the Pods do not work.
-  private func impact(of pods: [ComponentPod]) -> [FindingSubject] {
+  func impact(of pods: [ComponentPod]) -> [FindingSubject] {
     let stopped = cluster.workloads.filter { workload in
       workload.readyCount == 0 && pods.contains { $0.component == workload.name }
     }
@@ -69,6 +69,7 @@ extension ClusterRules {
       switch state {
       case .ready, .imagesUnavailable, .tokenRejected: return nil
       case .nodeNotReady(let node):
+        guard !cluster.lostNodes.contains(node) else { return nil }
         return Finding(
           .failed, .componentNotReady, .node(node),
           "node \(node) is not ready, which affects its \(pods.map(\.component.rawValue).formattedList())",
@@ -84,10 +85,12 @@ extension ClusterRules {
         if let since = first.pod.readinessTransitionTime ?? first.pod.metadata.creationTimestamp {
           text = "has not been ready for \(cluster.now.duration(since: since).ageText)"
         }
-        return Finding(
+        var finding = Finding(
           .failed, .componentNotReady, .pod(first.name),
           "\(first.displayName) \(text)\(first.pod.failureSuffix(now: cluster.now))\(pods.othersSuffix)",
           advice: commands.repairAdvice(for: first.pod), affects: impact(of: pods))
+        finding.isPartOfStartup = !first.pod.hasStartupError
+        return finding
       }
     }
   }
@@ -126,6 +129,8 @@ extension ClusterRules {
       }
       if let rejection = cluster.podRejectionMessage(for: workload) {
         finding.message += ": \(rejection)"
+      } else {
+        finding.isPartOfStartup = true
       }
       if ready == 0 { finding.affects.append(.component(workload.name)) }
       return finding

@@ -38,12 +38,14 @@ extension ClusterRules {
         cause = "webhook Service \(webhook.service) has no ready endpoints"
         advice = [Self.reinstallAdvice]
       }
-      return Finding(
+      var finding = Finding(
         isRejecting ? .failed : .warning,
         webhook.isUnreachable ? .webhookUnreachable : .webhookUnavailable,
         .object(kind: Service.resource.kind, name: "\(webhook.service)"),
         "\(cause), so \(consequence)", advice: advice,
         dependsOn: prerequisites(of: webhook) + webhook.nodes.map { .node($0) })
+      finding.isPartOfStartup = true
+      return finding
     }
   }
 

@@ -4,7 +4,7 @@ package import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// Checks that a Gateway's Service has the addresses in the Gateway's `spec.addresses`.
+/// Checks that a Gateway's Service has the Gateway's addresses.
 ///
 /// Gateway implementations copy these addresses to different Service fields. The advice is based on the field
 /// rather than the implementation's name, so it also works for unknown implementations.
@@ -16,16 +16,28 @@ package struct GatewayChecker {
   package let name: NamespacedName
   /// The IP addresses in `spec.addresses`. Hostnames and named addresses are omitted.
   let requestedAddresses: [IPAddress]
+  /// The IP addresses in `status.addresses`, which clients use.
+  private let publishedAddresses: [IPAddress]
   private let className: String?
 
   package init(_ name: NamespacedName, _ gateway: JSONValue) {
     self.name = name
     className = gateway[path: ["spec", "gatewayClassName"]]?.stringValue
-    requestedAddresses = (gateway[path: ["spec", "addresses"]]?.arrayValue ?? []).compactMap {
-      entry in
+    requestedAddresses = Self.addresses(in: gateway["spec"])
+    publishedAddresses = Self.addresses(in: gateway["status"])
+  }
+
+  private static func addresses(in section: JSONValue?) -> [IPAddress] {
+    (section?["addresses"]?.arrayValue ?? []).compactMap { entry in
       if let type = entry["type"], type != "IPAddress" { return nil }
       return entry["value"]?.stringValue.flatMap { IPAddress($0) }
     }
+  }
+
+  /// Returns whether a Service has one of the Gateway's addresses. Labels prove nothing, because any Service can have them.
+  package func hasAddress(_ service: Service) -> Bool {
+    service.ingressIPs.compactMap { IPAddress($0) }
+      .contains(where: (requestedAddresses + publishedAddresses).contains)
   }
 
   /// The label selectors for finding a Gateway's Service. They cover the known Gateway implementations. A nil
@@ -43,11 +55,15 @@ package struct GatewayChecker {
     return own + [(namespace: nil, labels: "\(envoy)class=\(className)")]
   }
 
-  /// Returns one check for each requested address.
+  /// Returns one check for each requested address, or else a check of the addresses in the Gateway's status.
   package func checks(of service: Service, in cluster: ClusterSnapshot, commands: CommandBuilder)
     -> [Finding]
   {
     let assigned = service.ingressIPs.compactMap { IPAddress($0) }
+    guard !requestedAddresses.isEmpty else {
+      // The checks of the Service explain why it has no address.
+      return assigned.isEmpty ? [] : [publishedAddressCheck(of: service, commands: commands)]
+    }
     return requestedAddresses.map { address in
       let pool = cluster.configuration.pool(containing: address)
       if assigned.contains(address), pool != nil || !cluster.canReadPools {
@@ -61,6 +77,24 @@ package struct GatewayChecker {
         "\(address) of Gateway \(name) is not announced: \(cause)",
         advice: advice, headline: "the address \(address) of its Gateway is not announced")
     }
+  }
+
+  private func publishedAddressCheck(of service: Service, commands: CommandBuilder) -> Finding {
+    guard !hasAddress(service) else {
+      return Finding(at: .gateway, .ok, "the Service has the address of Gateway \(name)")
+    }
+    let isPublished = !publishedAddresses.isEmpty
+    return Finding(
+      at: .gateway, isPublished ? .failed : .warning, .gatewayAddressMissing,
+      isPublished
+        ? "Gateway \(name) has the address \(publishedAddresses.commaSeparated), but the Service with its labels does not"
+        : "Gateway \(name) has no IP address in its status, so the Service with its labels may not serve it",
+      advice: [
+        .nextStep(
+          "inspect the Gateway",
+          command: commands.kubectl(
+            "describe gateways.\(Self.resource.group) \(name.name)", in: name.namespace))
+      ], headline: "it does not have the address of its Gateway")
   }
 
   private func diagnoseMissingAddress(

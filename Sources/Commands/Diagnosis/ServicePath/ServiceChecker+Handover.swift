@@ -5,9 +5,16 @@ import MetalLBAPI
 
 /// Reports whether the open connections of the Service survive when its traffic moves to another node.
 extension ServiceChecker {
-  /// Checks connection handover. Returns nil if handover is disabled.
+  /// Checks connection handover. Unless the user has asked for it, a limitation is no problem, and nothing is shown
+  /// without a speaker's report.
   func handoverCheck() -> Finding? {
     guard cluster.hasConnectionHandover else { return nil }
+    let check = coverageCheck()
+    guard !cluster.requestsConnectionHandover, check.state != .ok else { return check }
+    return check.state == .warning ? Finding(at: .handover, .skipped, check.message) : nil
+  }
+
+  private func coverageCheck() -> Finding {
     if !cluster.speakerIdentities.upstreamNodes.isEmpty {
       return handoverLimitationCheck(for: .upstreamSpeakers, on: "")
     }

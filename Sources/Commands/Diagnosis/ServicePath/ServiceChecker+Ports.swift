@@ -155,23 +155,39 @@ extension ServiceChecker {
       command: commands.edit(service: service.name))
   }
 
-  /// Returns a fix that sets `targetPort` to the most likely container port, or a next step if none stands out.
+  /// Returns advice to set `targetPort` to the most likely container port. It is a fix only if nothing suggests that
+  /// this port serves another protocol.
   private func likelyTargetPortAdvice(for port: Service.Port, at index: Int) -> Advice {
     let candidates = service.containerPorts.filter {
       $0.effectiveProtocol == port.effectiveProtocol
     }
-    var value: JSONValue?
-    if case .string(let name)? = port.targetPort {
-      let similar = name.closestMatches(among: candidates.compactMap(\.name))
-      if similar.count == 1 { value = .string(similar[0]) }
+    let similar = port.targetName?.closestMatches(among: candidates.compactMap(\.name)) ?? []
+    let named = candidates.first { $0.name.map { [$0] } == similar }
+    let only = Set(candidates.map(\.containerPort)).count == 1 ? candidates.first : nil
+    guard let target = named ?? only else { return editTargetPortAdvice }
+    let value = named?.name.map(JSONValue.string) ?? .integer(Int64(target.containerPort))
+    let isTaken = service.ports.contains {
+      $0.effectiveProtocol == port.effectiveProtocol
+        && ($0.targetNumber == target.containerPort
+          || $0.targetName != nil && $0.targetName == target.name)
     }
-    let numbers = Set(candidates.map(\.containerPort))
-    if value == nil, let number = numbers.first, numbers.count == 1 {
-      value = .integer(Int64(number))
-    }
-    guard let value else { return editTargetPortAdvice }
-    let path = "/spec/ports/\(index)/targetPort"
-    return .fix(commands.add(value, at: path, to: "service \(service.name.name)", in: namespace))
+    let agreesOnTLS =
+      Self.suggestsTLS(port.port, port.name, port.targetName)
+      == Self.suggestsTLS(target.containerPort, target.name)
+    return .command(
+      commands.add(
+        value, at: "/spec/ports/\(index)/targetPort", to: "service \(service.name.name)",
+        in: namespace),
+      fixesProblem: agreesOnTLS && !isTaken,
+      otherwise:
+        "make the Pods serve port \(port.port), or if their port \(target.containerPort) uses the same protocol, send the traffic there"
+    )
+  }
+
+  private static func suggestsTLS(_ number: Int, _ names: String?...) -> Bool {
+    let words = ["https", "tls", "ssl", "secure"]
+    return number % 1000 == 443
+      || names.compactMap(\.self).contains { name in words.contains { name.contains($0) } }
   }
 
   /// Adds a fix to the check of a refused connection if the containers declare ports, but not the target port.
@@ -200,6 +216,10 @@ extension Service.Port {
     case .string?: nil
     case .int, nil: port
     }
+  }
+
+  fileprivate var targetName: String? {
+    if case .string(let name)? = targetPort { name } else { nil }
   }
 
   fileprivate var targetPortText: String {
