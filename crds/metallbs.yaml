@@ -1609,9 +1609,8 @@ spec:
                           "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP
                           flows, and new connections avoid the Pods of a failed node before Kubernetes detects the
                           failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless
-                          admission rejects it. Where these features cannot work, they stay inactive, which is reported
-                          as a problem only if you set this field. "Reset" turns both features off, so the speakers do
-                          not need NET_ADMIN.
+                          admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both
+                          features off, so the speakers do not need NET_ADMIN.
                         enum: [Reset, Handover]
                       drainOn:
                         type: array

@@ -60,7 +60,7 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case priorityClassRejected = "PriorityClassRejected"
   /// Admission rejects the speakers' NET_ADMIN capability, which only the default failover settings need.
   case netAdminRejected = "NetAdminRejected"
-  /// Some nodes have no host rules even though the MetalLB resource asks for `icmpReplies` or connection handover.
+  /// Some nodes have no host rules despite `icmpReplies`, or the speakers lack NET_ADMIN despite `connections: Handover`.
   case hostRulesOff = "HostRulesOff"
   /// A field of the MetalLB resource has no effect, typically because it belongs to another BGP backend.
   case ignoredField = "IgnoredField"

@@ -20,8 +20,6 @@ from harness.waiting import wait_until
 
 # The range in the samples and the guide, which stands for the user's addresses.
 EXAMPLE_RANGE = "192.0.2.240-192.0.2.250"
-# The `spec.extensions` that also protect traffic inside the cluster from a failed node.
-PRODUCTION = {"failover": {"failedNodePods": "MarkNotReady"}}
 # The `spec.extensions` for tests that detect a move by its resets, which connection handover would prevent.
 WITHOUT_HANDOVER = {"failover": {"connections": "Reset"}}
 # The webhooks reject the deletion of an object that an earlier kind in this list refers to.

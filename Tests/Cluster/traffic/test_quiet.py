@@ -21,7 +21,7 @@ from harness import faults
 from harness.api import ingress_addresses
 from harness.commands import Background, run
 from harness.faults import SECOND_ADDRESS
-from harness.installation import PRODUCTION, advertised_pool
+from harness.installation import advertised_pool
 from harness.lab import node_of
 from harness.oracle import Oracle
 from harness.traffic import Streams, fetch, ip_keyword, wait_until_serving
@@ -235,7 +235,7 @@ def cluster(installation, services, no_alerts, networks):
 
 
 # A marked Pod causes a warning about its node.
-with_failover_options = [pytest.mark.release, pytest.mark.extensions(**PRODUCTION)]
+with_failover_options = [pytest.mark.release, pytest.mark.extensions(failover={"failedNodePods": "MarkNotReady"})]
 
 
 @pytest.mark.ci

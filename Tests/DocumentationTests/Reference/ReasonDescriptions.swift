@@ -156,7 +156,7 @@ enum ReasonDescriptions {
     case .hostRulesRemoved:
       (
         .node, "Warning",
-        "Another process removed rules from one of MetalLB's nftables tables, and the speaker restored them. This happens only with `icmpReplies: Enabled` or `connections: Handover`."
+        "Another process removed rules from one of MetalLB's nftables tables, and the speaker restored them."
       )
     case .available:
       (.metalLB, "Normal", "The controller and the speakers became ready.")
@@ -492,7 +492,7 @@ enum ReasonDescriptions {
     case .hostRulesOff:
       (
         .platformSupported,
-        "The MetalLB resource sets `icmpReplies: Enabled` or `connections: Handover`, but the rules are not in effect on some nodes."
+        "The MetalLB resource sets `icmpReplies: Enabled`, but the rules are not in effect on some nodes. Or it sets `connections: Handover`, but admission rejects the `NET_ADMIN` capability."
       )
     }
   }

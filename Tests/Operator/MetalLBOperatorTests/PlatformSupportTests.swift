@@ -231,17 +231,11 @@ import Testing
     #expect(!support.message.contains("default/web"))
   }
 
-  @Test func `Reports the nodes without connection handover only while it is enabled`() {
-    func support(_ state: MetalLB.ConnectionPolicy) -> PlatformSupport {
-      PlatformSupport(
-        PlatformInfo(), extensions: .init(failover: .init(connections: state)),
-        hostRulesFailures: ["n1: IPVS"])
-    }
-    let message = support(.handover).message
-    #expect(support(.handover).reason == .hostRulesOff)
-    #expect(message.contains("failover.connections") && message.contains("n1: IPVS"))
-    #expect(!message.contains("icmpReplies"))
-    #expect(support("Reset") == .supported)
+  @Test func `A rejected NET_ADMIN capability does not hide a problem`() {
+    let support = PlatformSupport(
+      PlatformInfo(), netAdminRejection: "denied",
+      fieldWarnings: [.init(reason: .ignoredField, message: "spec.image has no effect")])
+    #expect(support.reason == .ignoredField && support.message.contains("denied"))
   }
 
   @Test func `General advice does not hide an ignored field`() {

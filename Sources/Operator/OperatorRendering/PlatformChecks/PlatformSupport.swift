@@ -36,8 +36,7 @@ extension PlatformSupport {
   ///   - rejections: The reasons why default priority classes were rejected, keyed by component name.
   ///   - netAdminRejection: The reason why the speakers run without NET_ADMIN.
   ///   - extensions: The extensions in the MetalLB resource.
-  ///   - hostRulesFailures: The reasons why nodes cannot use nftables rules. Ignored unless an extension needs such
-  ///     rules.
+  ///   - hostRulesFailures: The reasons why nodes cannot use nftables rules. Ignored without `icmpReplies`.
   ///   - contestedServices: The Services whose status another controller keeps overwriting.
   ///   - fieldWarnings: The warnings about fields of the MetalLB resource.
   package init(
@@ -103,25 +102,12 @@ extension PlatformSupport {
   private static func hostRulesFindings(
     failures hostRulesFailures: [String], extensions: MetalLB.Extensions?
   ) -> [Finding] {
-    guard let extensions, !hostRulesFailures.isEmpty else { return [] }
-    var effects: [String] = []
-    if extensions.icmpReplies == .enabled {
-      effects.append(
-        """
-        spec.extensions.icmpReplies is Enabled but inactive on some nodes, so addresses on those \
-        nodes neither respond to ping nor reject connections to closed ports
-        """)
-    }
-    if extensions.requestsConnectionHandover {
-      effects.append(
-        """
-        spec.extensions.failover.connections is Handover but inactive on some nodes, so connections \
-        are reset when traffic moves to or from those nodes
-        """)
-    }
-    guard !effects.isEmpty else { return [] }
-    let message =
-      "\(effects.joined(separator: "; ")): \(hostRulesFailures.joined(separator: "; "))"
+    guard extensions?.icmpReplies == .enabled, !hostRulesFailures.isEmpty else { return [] }
+    let message = """
+      spec.extensions.icmpReplies is Enabled but inactive on some nodes, so addresses on those \
+      nodes neither respond to ping nor reject connections to closed ports: \
+      \(hostRulesFailures.joined(separator: "; "))
+      """
     return [Finding(status: .supported, reason: .hostRulesOff, message: message)]
   }
 
