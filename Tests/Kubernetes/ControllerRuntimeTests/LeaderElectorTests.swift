@@ -1,3 +1,4 @@
+import InMemoryLogging
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -5,6 +6,7 @@ import Logging
 import ManualTime
 import ServiceLifecycle
 import Synchronization
+import TestEnvironment
 import Testing
 import Timekeeping
 
@@ -135,6 +137,46 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
           if seconds < 26 { clock.advance(to: next) }
         }
         #expect(renewals.withLock { $0 } == [.seconds(12), .seconds(14)])
+        group.cancelAll()
+      }
+    }
+  }
+
+  /// The delay exceeds the timeout of a request, so the client does not repeat the request by itself.
+  @Test(arguments: ["POST", "PUT"])
+  func `a rejected write of the lease waits for Retry-After`(method: String) async throws {
+    let clock = ManualClock()
+    let stored = LeaseCreateStub()
+    let log = InMemoryLogHandler()
+    try await ScriptedServer.run { request, response in
+      switch request.method {
+      case "GET": try await response.send(404, Self.leaseNotFound)
+      case method: try await response.fail(429, headers: ["Retry-After": "200"])
+      default: try await response.send(200, stored.response(to: request.body))
+      }
+    } _: { server in
+      let elector = LeaderElector(
+        client: APIClient(configuration: server.configuration),
+        lease: NamespacedName(namespace: "ns", name: "lease"), identity: "a",
+        timing: LeaseTiming(
+          duration: .seconds(600), renewDeadline: .seconds(300), renewInterval: .seconds(12)),
+        time: TimeSource(clock: clock), logger: Logger(label: "test") { _ in log })
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        group.addTask { try await elector.run() }
+        if method == "PUT" {
+          try await pollUntil("the renewal is scheduled") {
+            clock.deadlines.contains(clock.start + .seconds(12))
+          }
+          clock.advance(by: .seconds(12))
+        }
+        // The timeout of a renewal also sleeps on the clock, until the renew deadline.
+        func delays() -> [Duration] {
+          clock.deadlines.map { $0 - clock.now }.filter { $0 < .seconds(250) }
+        }
+        try await pollUntil("the next attempt is scheduled") {
+          log.entries.contains { $0.level == .warning } && !delays().isEmpty
+        }
+        #expect(delays() == [.seconds(200)])
         group.cancelAll()
       }
     }
