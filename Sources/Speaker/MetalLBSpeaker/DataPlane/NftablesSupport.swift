@@ -1,5 +1,4 @@
 import Announcement
-import ClusterConfiguration
 import ControllerRuntime
 import KubernetesAPI
 import LinuxNetwork
@@ -31,14 +30,6 @@ struct NftablesSupport: Sendable {
   /// Removes a table, whether or not it exists. If that fails, the table's elements expire.
   func removeTable(_ name: String, family: NetfilterFamily = .inet) async {
     try? await run { try NetfilterSocket().commit(.removing(table: name, family: family)) }
-  }
-
-  /// Returns the warning that a feature in `spec.extensions` is unavailable on this node.
-  func warning(_ message: String, about field: String) -> ConfigurationWarning {
-    let object = ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "MetalLB", name: "metallb")
-    return ConfigurationWarning(
-      object: ConfigurationObject(reference: object, entry: "spec.extensions.\(field)"),
-      reason: .noHostRules, message)
   }
 
   /// Reports that another process has deleted rules.

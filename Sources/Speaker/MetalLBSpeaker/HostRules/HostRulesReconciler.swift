@@ -53,7 +53,11 @@ final class HostRulesReconciler: Reconciler {
   var tableMayExist: Bool { state.withLock(\.tableMayExist) }
 
   var warning: ConfigurationWarning? {
-    state.withLock(\.failure).map { nftables.warning($0.description, about: "icmpReplies") }
+    guard let failure = state.withLock(\.failure) else { return nil }
+    let object = ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "MetalLB", name: "metallb")
+    return ConfigurationWarning(
+      object: ConfigurationObject(reference: object, entry: "spec.extensions.icmpReplies"),
+      reason: .noHostRules, failure.description)
   }
 
   private func updateHostRules(for key: NamespacedName) {
