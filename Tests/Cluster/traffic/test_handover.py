@@ -147,13 +147,10 @@ def test_connections_survive_a_speaker_that_stops_for_longer_than_its_rules_last
 
 
 def test_connections_do_not_wait_for_a_node_that_has_shut_down(lab, services):
-    with Streams(services.layer2, 20) as streams, faults.shut_down(lab, services.owner):
-        wait_until(lambda: services.owner not in cached_owners(lab, services), "the addresses leave")
-        wait_until(lambda: not lab.processes(services.owner, "speaker"), "the speaker exits")
-        with faults.isolated(lab, services.owner):
-            # A node that disappears without notice keeps its place for 13 s.
-            assert (seconds := seconds_until_reset(streams, 40)) < 8
-            print(f"the connections were reset after {seconds:.1f} s")
+    with Streams(services.layer2, 20) as streams, faults.powered_off(lab, services.owner):
+        # A node that disappears without notice keeps its place for 13 s.
+        assert (seconds := seconds_until_reset(streams, 40)) < 8
+        print(f"the connections were reset after {seconds:.1f} s")
     lab.wait_for_default_owner(services.address)
 
 
