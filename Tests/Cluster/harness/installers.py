@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from harness import NAMESPACE, ROOT
-from harness.aliases import Argument, JSONObject, Labels
+from harness.aliases import Argument, Command, JSONObject, Labels
 from harness.api import API, API_ERRORS, new_object
 from harness.commands import Background, run
 from harness.control_plane import ControlPlane
@@ -154,15 +154,18 @@ class Helm:
         assert run([self.binary, "version", "--short"]).startswith(f"v{major}.")
 
     def run(self, verb: str, *arguments: Argument, values: JSONObject | None = None) -> str:
-        """Runs a command and its hooks, and returns its output."""
         options = ["--values", self.control_plane.write("values.json", values_file(values))] if values else []
-        with Background([self.binary, verb, "metallb", *arguments, "--namespace", self.namespace, *options]) as helm:
+        return self.finish([self.binary, verb, "metallb", *arguments, "--namespace", self.namespace, *options])
+
+    def finish(self, command: Command) -> str:
+        """Runs a command and its hooks, and returns its output."""
+        with Background(command) as helm:
 
             def has_exited():
                 self.jobs += run_jobs(self.control_plane.api, self.namespace)
                 return helm.process.poll() is not None
 
-            wait_until(has_exited, f"helm {verb} exits", timeout=240, interval=0.2)
+            wait_until(has_exited, f"{command} exits", timeout=240, interval=0.2)
         assert helm.process.returncode == 0, helm.output
         return helm.output
 

@@ -1,15 +1,17 @@
 """Installs, upgrades and uninstalls the Helm chart."""
 
 import json
+import signal
 
 import pytest
 import yaml
 
-from harness import NAMESPACE, ROOT
+from harness import NAMESPACE, ROOT, guide
 from harness.api import metallb_object, new_object, plural, schemaless_crd
 from harness.cli import CLI
-from harness.commands import run
+from harness.commands import Background, run
 from harness.installers import CHART, OPERATOR, WEBHOOK_SERVER, Helm, environment, limit_range, node_affinity, pod_spec, workload
+from harness.waiting import wait_until
 
 pytestmark = pytest.mark.ci
 
@@ -96,7 +98,7 @@ def test_helm_installs_upgrades_rolls_back_and_uninstalls_the_chart(api, helm, s
         api.patch("Deployment", OPERATOR, NAMESPACE, status={"replicas": 1, "readyReplicas": 1})
         problems = CLI().report("status --no-probe")["problems"]
         [problem] = [problem for problem in problems if "waiting for a MetalLB resource" in problem["message"]]
-        run(problem["fixes"][0])
+        helm.finish(problem["fixes"][0])
         assert api.get("MetalLB", "metallb")["spec"] == spec
 
     with subtests.test("uninstalling removes the operator and keeps the pools"):
@@ -179,3 +181,17 @@ def test_the_chart_leaves_the_default_requests_to_a_limit_range(api, helm):
         for pod in map(pod_spec, [*helm.jobs, *api.list("Deployment", NAMESPACE)]):
             api.apply(new_object("v1", "Pod", "sample", NAMESPACE, spec=pod), dry_run="All")
             assert pod["containers"][0]["resources"] == {"requests": {"cpu": "50m"}}
+
+
+@pytest.mark.release
+def test_the_guide_unlocks_a_release_after_an_interrupted_rollback(api, helm):
+    helm.install()
+    helm.upgrade(values={"spec.logLevel": "warn"})
+    # Nothing runs the hook, so Helm waits until it is killed.
+    with Background(["helm", "-n", NAMESPACE, "rollback", "metallb"]) as rollback:
+        wait_until(lambda: api.list("Secret", NAMESPACE, "status=pending-rollback"), "the rollback has started")
+        rollback.stop(signal.SIGKILL)
+    with pytest.raises(AssertionError, match="another operation"):
+        helm.upgrade()
+    run(guide.commands("docs/installation/migration.md", "Resume an interrupted migration"))
+    helm.upgrade()

@@ -90,6 +90,32 @@ import Testing
   }
 
   @Test(.enabled(if: hasPromtool, "needs promtool, which hack/test installs"))
+  func `The guide's alert fires once the installation is gone`() async throws {
+    let page = Self.fixturesDirectory.appending(path: "../../../../docs/operations/production.md")
+    let text = try String(contentsOf: page.standardized, encoding: .utf8)
+    let alert = text.components(separatedBy: "```yaml\n").dropFirst().joined().prefix { $0 != "`" }
+    let rules: JSONValue = [
+      "groups": [["name": "own", "rules": try JSONValue(yaml: String(alert))]]
+    ]
+    let test = """
+      rule_files: [rules.yaml]
+      tests:
+      - interval: 1m
+        input_series: [{series: metallb_k8s_client_config_loaded_bool, values: 1x20 stale}]
+        alert_rule_test:
+        - {eval_time: 25m, alertname: MetalLBMissing}
+        - {eval_time: 35m, alertname: MetalLBMissing, exp_alerts: [{exp_labels: {severity: critical}}]}
+      """
+    try await withTemporaryDirectory { directory in
+      let file = directory.appending(path: "test.yaml")
+      try Data(try rules.yamlText().utf8).write(to: directory.appending(path: "rules.yaml"))
+      try Data(test.utf8).write(to: file)
+      let result = try await run(["promtool", "test", "rules", file.path])
+      #expect(result.isSuccess, "\(result.output)")
+    }
+  }
+
+  @Test(.enabled(if: hasPromtool, "needs promtool, which hack/test installs"))
   func `Every expression of the dashboard parses`() async throws {
     let rules = try Self.dashboardExpressions().enumerated().map { index, expression -> JSONValue in
       ["record": .string("panel:\(index)"), "expr": .string(expression)]
