@@ -122,6 +122,7 @@ nav:
   - Helm values: reference/helm-values.md
   - reference/permissions.md
   - reference/limits.md
+  - reference/release-contents.md
   - reference/tested.md
   - reference/differences.md
   - reference/stability.md
