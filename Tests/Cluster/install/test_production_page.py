@@ -22,6 +22,7 @@ EXAMPLE_NODE = "worker-2"
 IMAGE = f"localhost/metallb:v{VERSION}"
 OLDER_IMAGE = f"localhost/metallb:v{OLDER_MANIFEST_VERSION}"
 HELM_UPGRADE = "Upgrade the Helm release"
+HELM_ROLLBACK = "Roll back"
 
 
 class Administrator:
@@ -46,10 +47,10 @@ class Administrator:
         for heading in headings:
             run(self.script(heading), cwd=self.directory)
 
-    def wait_for_upgrade(self):
+    def wait_for_rollout(self, image):
         """Both images of the lab contain this version, so the page's rule for a changed image applies too."""
         script = self.script("Wait for the last speaker")
-        by_image = script.replace(f"version}}'={VERSION}", f"image}}'={IMAGE}")
+        by_image = script.replace(f"version}}'={VERSION}", f"image}}'={image}")
         assert by_image != script
         run(by_image + script)
 
@@ -110,7 +111,7 @@ def test_every_procedure_works_and_interrupts_traffic_only_where_the_page_warns(
     assert speaker_images(lab) == [OLDER_IMAGE] * len(lab.nodes)
     with losing_no_connection(address):
         administrator.follow("Back up", "Upgrade", "Upgrade the manifest")
-        administrator.wait_for_upgrade()
+        administrator.wait_for_rollout(IMAGE)
         assert speaker_images(lab) == [IMAGE] * len(lab.nodes)
 
     with losing_no_connection(address):
@@ -163,11 +164,11 @@ def test_every_procedure_works_and_interrupts_traffic_only_where_the_page_warns(
         administrator.follow("Delete the old pool")
     assert [pool["metadata"]["name"] for pool in api.list("IPAddressPool", NAMESPACE)] == ["new"]
 
-    assert administrator.followed == set(guide.sections(PAGE)) - {HELM_UPGRADE}
+    assert administrator.followed == set(guide.sections(PAGE)) - {HELM_UPGRADE, HELM_ROLLBACK}
 
 
 @pytest.mark.timeout(900)
-def test_the_wait_after_a_helm_upgrade_ends_after_the_last_speaker(empty_lab, administrator, tmp_path):
+def test_the_wait_after_a_helm_upgrade_or_rollback_ends_after_the_last_speaker(empty_lab, administrator, tmp_path):
     lab = empty_lab
     # The chart's appVersion selects the image.
     chart = shutil.copytree(ROOT / "bundle/chart", tmp_path / "older-chart") / "Chart.yaml"
@@ -182,6 +183,25 @@ def test_the_wait_after_a_helm_upgrade_ends_after_the_last_speaker(empty_lab, ad
     assert speaker_images(lab) == [OLDER_IMAGE] * len(lab.nodes)
     with losing_no_connection(address):
         administrator.follow("Upgrade", HELM_UPGRADE)
-        administrator.wait_for_upgrade()
+        administrator.wait_for_rollout(IMAGE)
         assert speaker_images(lab) == [IMAGE] * len(lab.nodes)
+    with losing_no_connection(address):
+        administrator.follow(HELM_ROLLBACK)
+        administrator.wait_for_rollout(OLDER_IMAGE)
+        assert speaker_images(lab) == [OLDER_IMAGE] * len(lab.nodes)
     run(guide.commands("docs/installation/uninstall.md", "Helm"))
+
+
+def test_prometheus_accepts_the_rules_and_reports_a_missing_installation(administrator, tmp_path):
+    administrator.follow("Alerts")
+    [alerts] = guide.sections(PAGE, "yaml")["Alerts"]
+    (tmp_path / "own-rules.yaml").write_text(yaml.safe_dump({"groups": [{"name": "own", "rules": yaml.safe_load(alerts)}]}))
+    # The installation is deleted after 20 minutes.
+    series = {"series": 'metallb_k8s_client_config_loaded_bool{pod="controller"}', "values": "1x20 stale"}
+    expectations = [
+        {"alertname": "MetalLBMissing", "eval_time": "25m", "exp_alerts": []},
+        {"alertname": "MetalLBMissing", "eval_time": "35m", "exp_alerts": [{"exp_labels": {"severity": "critical"}}]},
+    ]
+    test = {"interval": "1m", "input_series": [series], "alert_rule_test": expectations}
+    (tmp_path / "test.yaml").write_text(yaml.safe_dump({"rule_files": ["own-rules.yaml"], "tests": [test]}))
+    run("promtool check rules metallb-rules.yaml; promtool test rules test.yaml", cwd=tmp_path)
