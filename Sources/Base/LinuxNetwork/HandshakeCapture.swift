@@ -32,13 +32,10 @@ package struct HandshakeCapture: ~Copyable, Sendable {
     let type = Int32(SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
     let descriptor = Glibc.socket(AF_PACKET, type, Self.allProtocols)
     let owned = try OwnedDescriptor(descriptor < 0 ? -errno : descriptor, "open capture socket")
-    var (instructions, bufferSize) = (Self.filter, Int32(1 << 22))
-    let result = instructions.withUnsafeMutableBufferPointer { buffer in
-      var program = sock_fprog(len: UInt16(buffer.count), filter: buffer.baseAddress)
-      let size = socklen_t(MemoryLayout<sock_fprog>.size)
-      return setsockopt(descriptor, SOL_SOCKET, SO_ATTACH_FILTER, &program, size) < 0 ? -errno : 0
-    }
-    try LinuxError.check(result, "attach capture filter")
+    let filter = Self.filter
+    try LinuxError.check(
+      cln_attach_filter(descriptor, filter, UInt16(filter.count)), "attach capture filter")
+    var bufferSize = Int32(1 << 22)
     setsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &bufferSize, socklen_t(MemoryLayout<Int32>.size))
     socket = owned
     // Discard what arrived before the filter was attached.

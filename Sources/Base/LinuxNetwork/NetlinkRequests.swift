@@ -30,4 +30,29 @@ extension OwnedDescriptor {
   func sendNetlink(_ request: [UInt8], operation: String) throws(LinuxError) {
     try LinuxError.check(cln_route_send(rawValue, request, UInt32(request.count)), operation)
   }
+
+  /// Sends a request, and passes each message of the response to `body`. The kernel responds synchronously.
+  func exchange(
+    _ request: [UInt8], _ operation: String, ignoring ignoredErrors: [Int32] = [],
+    _ body: (_ type: UInt16, _ payload: RawSpan) -> Void = { _, _ in }
+  ) throws(LinuxError) {
+    try sendNetlink(request, operation: operation)
+    var buffer = [UInt8](repeating: 0, count: 1 << 16)
+    while true {
+      let length = cln_route_receive(rawValue, &buffer, UInt32(buffer.count))
+      let count = min(Int(try LinuxError.check(length, operation)), buffer.count)
+      let datagram = buffer.span.bytes.extracting(0..<count)
+      for header in NetlinkHeader.decodeAll(in: datagram) {
+        let payload = datagram.extracting(header.payloadRange)
+        guard [NLMSG_DONE, NLMSG_ERROR].contains(Int32(header.type)) else {
+          body(header.type, payload)
+          continue
+        }
+        // Both messages start with a negative errno or 0.
+        let code = 0 &- Int32(truncatingIfNeeded: payload.hostUInt32(at: 0) ?? 0)
+        if code == 0 || ignoredErrors.contains(code) { return }
+        throw LinuxError(operation, code: code)
+      }
+    }
+  }
 }

@@ -13,22 +13,12 @@ package struct NetworkNeighbor: Hashable, Sendable {
   package static func all() throws(LinuxError) -> [NetworkNeighbor] {
     let socket = try OwnedDescriptor(cln_route_socket(0), "open route socket")
     let request = RouteRequest.neighbors.encode(sequence: 1)
-    try socket.sendNetlink(request, operation: "send route request")
     var neighbors: [NetworkNeighbor] = []
-    var buffer = [UInt8](repeating: 0, count: 1 << 16)
-    while true {
-      let length = cln_route_receive(socket.rawValue, &buffer, UInt32(buffer.count))
-      // The kernel generates the dump synchronously during each read, so there is no need to wait for data.
-      let count = min(Int(try LinuxError.check(length, "read neighbor table")), buffer.count)
-      for message in RouteMessage.decode(buffer.span.bytes.extracting(0..<count)) {
-        switch message.body {
-        case .neighbor(let neighbor): neighbors.append(neighbor)
-        case .done: return neighbors
-        case .acknowledgment(let code) where code != 0:
-          throw LinuxError("read neighbor table", code: code)
-        case .acknowledgment, .link, .linkRemoved, .address, .addressRemoved, .other: continue
-        }
-      }
+    try socket.exchange(request, "read neighbor table") { type, payload in
+      guard case .neighbor(let neighbor)? = RouteMessage.Body.decode(type: type, payload: payload)
+      else { return }
+      neighbors.append(neighbor)
     }
+    return neighbors
   }
 }

@@ -31,20 +31,14 @@ package struct RouteLookup: Hashable, Sendable {
   static func encodeRequest(to destination: IPAddress, from source: IPAddress?, device: Int32?)
     -> [UInt8]
   {
-    var attributes: [UInt8] = []
-    func add(_ type: rtattr_type_t, _ value: [UInt8]) {
-      attributes.append(hostOrder: UInt16(4 + value.count))
-      attributes.append(hostOrder: UInt16(type.rawValue))
-      // Addresses and indexes are multiples of 4 bytes, so no padding is needed.
-      attributes += value
-    }
-    add(RTA_DST, destination.bytes)
-    if let source { add(RTA_SRC, source.bytes) }
-    if let device { add(RTA_OIF, withUnsafeBytes(of: device) { Array($0) }) }
+    var attributes = NetfilterWriter()
+    attributes.writeAttribute(RTA_DST, destination.bytes)
+    if let source { attributes.writeAttribute(RTA_SRC, source.bytes) }
+    if let device { attributes.writeAttribute(RTA_OIF, [UInt8](hostOrder: device)) }
     let width = UInt8(destination.family.bitWidth)
     // Set the family and the destination and source prefix lengths. The other fields are zero.
     let fields: [UInt8] = [destination.family.socketFamilyByte, width, source == nil ? 0 : width]
-    let payload = fields + [UInt8](repeating: 0, count: 9) + attributes
+    let payload = fields + [UInt8](repeating: 0, count: 9) + attributes.bytes
     return NetlinkHeader.encodeRequest(type: RTM_GETROUTE, flags: 0, sequence: 1, payload: payload)
   }
 

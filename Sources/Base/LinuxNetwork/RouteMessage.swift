@@ -40,7 +40,7 @@ package struct RouteMessage: Hashable, Sendable {
 
 extension RouteMessage.Body {
   /// Decodes the payload of a message. Returns nil if the type is unknown or the payload is malformed or irrelevant.
-  fileprivate static func decode(type: UInt16, payload: RawSpan) -> Self? {
+  static func decode(type: UInt16, payload: RawSpan) -> Self? {
     switch Int(type) {
     case Int(NLMSG_DONE): .done
     case Int(NLMSG_ERROR):

@@ -44,12 +44,12 @@ package struct RoutingSocket: ~Copyable {
 
   /// Adds an entry. A route or a neighbor entry replaces an existing one with the same destination.
   package func add(_ entry: RoutingEntry) throws(LinuxError) {
-    _ = try exchange(entry.encodeRequest(isAdding: true, owner: owner), "add \(entry.kind)")
+    try socket.exchange(entry.encodeRequest(isAdding: true, owner: owner), "add \(entry.kind)")
   }
 
   /// Deletes an entry if it exists.
   package func delete(_ entry: RoutingEntry) throws(LinuxError) {
-    _ = try exchange(
+    try socket.exchange(
       entry.encodeRequest(isAdding: false, owner: owner), "delete \(entry.kind)",
       ignoring: [ENOENT, ESRCH, ENODEV])
   }
@@ -64,35 +64,12 @@ package struct RoutingSocket: ~Copyable {
     let header: [UInt8] = [family?.socketFamilyByte ?? 0, 0, 0, 0, 0, owner, 0, 0, 0, 0, 0, 0]
     let request = NetlinkHeader.encodeRequest(
       type: type, flags: NLM_F_DUMP, sequence: 1, payload: header + attributes.bytes)
-    // A table does not exist before its first route is added.
-    return try exchange(request, "list routing entries", ignoring: [ENOENT])
-  }
-
-  /// Sends a request, and returns the entries in the response. The kernel responds synchronously.
-  private func exchange(
-    _ request: [UInt8], _ operation: String, ignoring ignoredErrors: [Int32] = []
-  ) throws(LinuxError) -> Entries {
-    try socket.sendNetlink(request, operation: operation)
     var entries: Entries = []
-    var buffer = [UInt8](repeating: 0, count: 1 << 16)
-    while true {
-      let length = cln_route_receive(socket.rawValue, &buffer, UInt32(buffer.count))
-      let count = min(Int(try LinuxError.check(length, operation)), buffer.count)
-      let datagram = buffer.span.bytes.extracting(0..<count)
-      for header in NetlinkHeader.decodeAll(in: datagram) {
-        let payload = datagram.extracting(header.payloadRange)
-        guard [NLMSG_DONE, NLMSG_ERROR].contains(Int32(header.type)) else {
-          if let entry = RoutingEntry.decode(type: header.type, payload) { entries.append(entry) }
-          continue
-        }
-        // Both messages start with a negative errno or 0.
-        let code = 0 &- Int32(truncatingIfNeeded: payload.hostUInt32(at: 0) ?? 0)
-        guard code == 0 || ignoredErrors.contains(code) else {
-          throw LinuxError(operation, code: code)
-        }
-        return entries
-      }
+    // A table does not exist before its first route is added.
+    try socket.exchange(request, "list routing entries", ignoring: [ENOENT]) { type, payload in
+      if let entry = RoutingEntry.decode(type: type, payload) { entries.append(entry) }
     }
+    return entries
   }
 }
 
