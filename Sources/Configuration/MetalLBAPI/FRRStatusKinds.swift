@@ -24,17 +24,3 @@ package struct FRRNodeState: KubernetesResource {
     self.status = status
   }
 }
-
-/// `frrk8s.metallb.io/v1beta1 FRRK8sConfiguration`: settings of the frr-k8s daemons.
-package struct FRRK8sConfiguration: KubernetesResource {
-  package static let resource = ResourceKind(
-    group: frrK8sGroup, version: "v1beta1", kind: "FRRK8sConfiguration",
-    plural: "frrk8sconfigurations")
-
-  package var metadata: ObjectMeta
-  package var spec: Spec?
-
-  package struct Spec: Codable, Sendable, Hashable {
-    package var logLevel: String?
-  }
-}

@@ -20,11 +20,4 @@ package struct RouteRefreshMessage: Sendable, Hashable {
     )
     self.init(family: RouteFamily(afi: afi ?? 0, safi: safi ?? 0), subtype: subtype ?? 0)
   }
-
-  package func encode(into bytes: inout [UInt8]) {
-    MessageHeader.encode(.routeRefresh, bodyLength: 4, into: &bytes)
-    bytes.append(bigEndian: family.afi)
-    bytes.append(subtype)
-    bytes.append(family.safi)
-  }
 }

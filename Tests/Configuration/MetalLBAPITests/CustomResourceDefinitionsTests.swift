@@ -264,3 +264,17 @@ import Testing
     #expect(fields[1].isStrictSubset(of: fields[0]))
   }
 }
+
+/// `frrk8s.metallb.io/v1beta1 FRRK8sConfiguration`: settings of the frr-k8s daemons.
+private struct FRRK8sConfiguration: KubernetesResource {
+  static let resource = ResourceKind(
+    group: frrK8sGroup, version: "v1beta1", kind: "FRRK8sConfiguration",
+    plural: "frrk8sconfigurations")
+
+  var metadata: ObjectMeta
+  var spec: Spec?
+
+  struct Spec: Codable, Sendable, Hashable {
+    var logLevel: String?
+  }
+}

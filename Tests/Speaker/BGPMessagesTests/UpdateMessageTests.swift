@@ -1,3 +1,4 @@
+import BGPSimulation
 import NetworkAddresses
 import SeededRandomness
 import Testing

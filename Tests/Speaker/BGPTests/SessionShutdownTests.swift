@@ -1,3 +1,4 @@
+import BGPSimulation
 import BGPMessages
 import NetworkAddresses
 import Testing
