@@ -20,7 +20,6 @@ package final class PrometheusRegistry: Sendable {
   private struct Family {
     var kind: Kind?
     var help: String?
-    var buckets: [Double]?
     var series: CompactDictionary<LabelSet, any RenderableSeries> = [:]
   }
 
@@ -28,22 +27,17 @@ package final class PrometheusRegistry: Sendable {
 
   /// - Parameter help: Tables of HELP texts by metric name.
   package init(help: [[String: String]] = []) {
-    for (name, text) in help.joined() { describe(name, help: text) }
-  }
-
-  /// The default histogram bucket bounds, from 1 ms to 10 s. Use ``describe(_:help:buckets:)`` to override them.
-  package static let defaultBuckets = [
-    0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
-  ]
-
-  /// Sets the HELP text of a metric and, for a histogram, its upper bounds. Call it before the first series is created.
-  package func describe(_ name: String, help: String, buckets: [Double]? = nil) {
-    let name = sanitized(name, allowingColons: true)
     families.withLock { families in
-      families[name, default: Family()].help = help
-      families[name, default: Family()].buckets = buckets.map { Array(Set($0)).sorted() }
+      for (name, text) in help.joined() {
+        families[sanitized(name, allowingColons: true)] = Family(help: text)
+      }
     }
   }
+
+  /// The histogram bucket bounds, from 1 ms to 10 s.
+  private static let buckets = [
+    0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
+  ]
 
   /// Renders all metrics in the text exposition format 0.0.4, sorted by name and then by labels.
   package func render() -> String {
@@ -71,16 +65,15 @@ package final class PrometheusRegistry: Sendable {
   /// two TYPE lines for one name would make the entire output unparsable.
   private func series<Series: RenderableSeries>(
     _ label: String, _ dimensions: [(String, String)], kind: Kind,
-    make: (SeriesKey, _ buckets: [Double]) -> Series
+    make: (SeriesKey) -> Series
   ) -> Series {
     let key = SeriesKey(name: sanitized(label, allowingColons: true), labels: LabelSet(dimensions))
     return families.withLock { families in
       // Avoid holding a copy of the family here. Adding a series would then trigger copy-on-write of the whole family.
       let knownKind = families[key.name]?.kind
-      let buckets = families[key.name]?.buckets ?? Self.defaultBuckets
-      guard knownKind == nil || knownKind == kind else { return make(key, buckets) }
+      guard knownKind == nil || knownKind == kind else { return make(key) }
       if let existing = families[key.name]?.series[key.labels] as? Series { return existing }
-      let series = make(key, buckets)
+      let series = make(key)
       families[key.name, default: Family()].kind = kind
       families[key.name, default: Family()].series[key.labels] = series
       return series
@@ -100,31 +93,35 @@ extension PrometheusRegistry: MetricsFactory {
   package func makeCounter(
     label: String, dimensions: [(String, String)]
   ) -> any CounterHandler {
-    series(label, dimensions, kind: .counter) { key, _ in ScalarSeries(key: key) }
+    series(label, dimensions, kind: .counter, make: ScalarSeries.init)
   }
 
   package func makeFloatingPointCounter(
     label: String, dimensions: [(String, String)]
   ) -> any FloatingPointCounterHandler {
-    series(label, dimensions, kind: .counter) { key, _ in ScalarSeries(key: key) }
+    series(label, dimensions, kind: .counter, make: ScalarSeries.init)
   }
 
   package func makeMeter(label: String, dimensions: [(String, String)]) -> any MeterHandler {
-    series(label, dimensions, kind: .gauge) { key, _ in ScalarSeries(key: key) }
+    series(label, dimensions, kind: .gauge, make: ScalarSeries.init)
   }
 
   package func makeRecorder(
     label: String, dimensions: [(String, String)], aggregate: Bool
   ) -> any RecorderHandler {
     if aggregate {
-      series(label, dimensions, kind: .histogram, make: HistogramSeries.init)
+      series(label, dimensions, kind: .histogram) {
+        HistogramSeries(key: $0, upperBounds: Self.buckets)
+      }
     } else {
-      series(label, dimensions, kind: .gauge) { key, _ in ScalarSeries(key: key) }
+      series(label, dimensions, kind: .gauge, make: ScalarSeries.init)
     }
   }
 
   package func makeTimer(label: String, dimensions: [(String, String)]) -> any TimerHandler {
-    series(label, dimensions, kind: .histogram, make: HistogramSeries.init)
+    series(label, dimensions, kind: .histogram) {
+      HistogramSeries(key: $0, upperBounds: Self.buckets)
+    }
   }
 
   package func destroyCounter(_ handler: any CounterHandler) { remove(handler) }

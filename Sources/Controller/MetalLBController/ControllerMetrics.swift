@@ -7,8 +7,6 @@ import Synchronization
 
 /// The controller's metrics, which use the same names as upstream's.
 final class ControllerMetrics: Sendable {
-  private static let prefix = "metallb_allocator"
-
   /// The number of reconciles that were started.
   let reconcileCounter: Counter
   /// The number of reconciles that failed.
@@ -19,7 +17,7 @@ final class ControllerMetrics: Sendable {
   private let waitingGauge: Gauge
   private let waitingServices = Mutex<Set<NamespacedName>>([])
   private let factory: any MetricsFactory
-  private let poolGauges = Mutex<[String: PoolGauges]>([:])
+  private let poolGauges = Mutex<[String: [Gauge]]>([:])
 
   init(factory: any MetricsFactory) {
     self.factory = factory
@@ -74,51 +72,34 @@ final class ControllerMetrics: Sendable {
   func record(_ counters: [String: PoolCounters]) {
     poolGauges.withLock { gauges in
       for (pool, existing) in gauges where counters[pool] == nil {
-        existing.destroy()
+        for gauge in existing { gauge.destroy() }
         gauges[pool] = nil
       }
       for (pool, counters) in counters {
-        let existing = gauges[pool] ?? PoolGauges(pool: pool, factory: factory)
-        existing.record(counters)
+        let values = Self.poolGaugeValues(counters)
+        let existing =
+          gauges[pool]
+          ?? values.map { name, _ in
+            Gauge(
+              label: "metallb_allocator_\(name)", dimensions: [("pool", pool)], factory: factory)
+          }
+        for (gauge, entry) in zip(existing, values) { gauge.record(entry.value) }
         gauges[pool] = existing
       }
     }
   }
 
-  /// The per-pool gauges, which are created when a pool first appears.
-  private struct PoolGauges {
-    var total: Gauge
-    var totalIPv4: Gauge
-    var totalIPv6: Gauge
-    var inUse: Gauge
-    var inUseIPv4: Gauge
-    var inUseIPv6: Gauge
-
-    init(pool: String, factory: any MetricsFactory) {
-      func gauge(_ name: String) -> Gauge {
-        Gauge(label: "\(prefix)_\(name)", dimensions: [("pool", pool)], factory: factory)
-      }
-      total = gauge("addresses_total")
-      totalIPv4 = gauge("ipv4_addresses_total")
-      totalIPv6 = gauge("ipv6_addresses_total")
-      inUse = gauge("addresses_in_use_total")
-      inUseIPv4 = gauge("ipv4_addresses_in_use_total")
-      inUseIPv6 = gauge("ipv6_addresses_in_use_total")
-    }
-
-    func record(_ counters: PoolCounters) {
-      let (ipv4, ipv6) = (counters.ipv4, counters.ipv6)
-      total.record(Double(ipv4.capacity) + Double(ipv6.capacity))
-      totalIPv4.record(ipv4.capacity)
-      totalIPv6.record(ipv6.capacity)
-      inUse.record(Double(ipv4.assigned) + Double(ipv6.assigned))
-      inUseIPv4.record(ipv4.assigned)
-      inUseIPv6.record(ipv6.assigned)
-    }
-
-    func destroy() {
-      for gauge in [total, totalIPv4, totalIPv6, inUse, inUseIPv4, inUseIPv6] { gauge.destroy() }
-    }
+  /// The values of a pool's gauges, by the end of their names.
+  private static func poolGaugeValues(_ counters: PoolCounters) -> KeyValuePairs<String, Double> {
+    let (ipv4, ipv6) = (counters.ipv4, counters.ipv6)
+    return [
+      "addresses_total": Double(ipv4.capacity) + Double(ipv6.capacity),
+      "ipv4_addresses_total": Double(ipv4.capacity),
+      "ipv6_addresses_total": Double(ipv6.capacity),
+      "addresses_in_use_total": Double(ipv4.assigned) + Double(ipv6.assigned),
+      "ipv4_addresses_in_use_total": Double(ipv4.assigned),
+      "ipv6_addresses_in_use_total": Double(ipv6.assigned),
+    ]
   }
 }
 

@@ -6,7 +6,9 @@ import Testing
   let registry = PrometheusRegistry()
 
   @Test func `Renders counters and gauges sorted by name and labels`() {
-    registry.describe("metallb_speaker_announced", help: "Services being announced.")
+    let registry = PrometheusRegistry(help: [
+      ["metallb_speaker_announced": "Services being announced."]
+    ])
     let gauge = { (ip: String) in
       Gauge(
         label: "metallb_speaker_announced",
@@ -43,7 +45,7 @@ import Testing
   }
 
   @Test func `Renders timers as cumulative histograms in seconds`() {
-    registry.describe("latency_seconds", help: "Time.", buckets: [1, 0.1, 0.1])
+    let registry = PrometheusRegistry(help: [["latency_seconds": "Time."]])
     let timer = Timer(label: "latency_seconds", dimensions: [("verb", "get")], factory: registry)
     timer.recordMilliseconds(50)
     timer.recordMilliseconds(100)
@@ -52,8 +54,19 @@ import Testing
       registry.render() == """
         # HELP latency_seconds Time.
         # TYPE latency_seconds histogram
+        latency_seconds_bucket{verb="get",le="0.001"} 0
+        latency_seconds_bucket{verb="get",le="0.0025"} 0
+        latency_seconds_bucket{verb="get",le="0.005"} 0
+        latency_seconds_bucket{verb="get",le="0.01"} 0
+        latency_seconds_bucket{verb="get",le="0.025"} 0
+        latency_seconds_bucket{verb="get",le="0.05"} 1
         latency_seconds_bucket{verb="get",le="0.1"} 2
+        latency_seconds_bucket{verb="get",le="0.25"} 2
+        latency_seconds_bucket{verb="get",le="0.5"} 2
         latency_seconds_bucket{verb="get",le="1"} 2
+        latency_seconds_bucket{verb="get",le="2.5"} 3
+        latency_seconds_bucket{verb="get",le="5"} 3
+        latency_seconds_bucket{verb="get",le="10"} 3
         latency_seconds_bucket{verb="get",le="+Inf"} 3
         latency_seconds_sum{verb="get"} 2.15
         latency_seconds_count{verb="get"} 3
@@ -101,7 +114,7 @@ import Testing
   }
 
   @Test func `Escapes label values and help text, and sanitizes names`() {
-    registry.describe("a_b:c", help: "back\\slash\nsecond \"line\"")
+    let registry = PrometheusRegistry(help: [["a_b:c": "back\\slash\nsecond \"line\""]])
     Counter(label: "a-b:c", dimensions: [("1l:x", "q\"b\\n\n"), ("ä", "ö")], factory: registry)
       .increment()
     #expect(
