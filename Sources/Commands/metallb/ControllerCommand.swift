@@ -84,13 +84,7 @@ struct ControllerCommand: AsyncParsableCommand {
     let readiness = Readiness(["controller"] + (servesWebhooks ? WebhookService.Check.all : []))
     let controller = MetalLBControllerService(
       options: options, client: client, metrics: registry, logger: logger
-    ) { failure in
-      if let failure {
-        readiness.markFailing("controller", detail: failure)
-      } else {
-        readiness.markReady("controller")
-      }
-    }
+    ) { readiness.report("controller", failure: $0) }
     let endpoints = try process.endpoints(
       healthAddress: .wildcard(port: process.healthProbePort), readiness: readiness,
       watchdog: controller.watchdog, registry: registry, client: client, logger: logger,

@@ -21,11 +21,12 @@ package final class Readiness: Sendable {
   }
 
   package func markReady(_ check: String) {
-    failureDetailsByCheck.withLock { $0[check] = nil }
+    report(check, failure: nil)
   }
 
-  package func markFailing(_ check: String, detail: String) {
-    failureDetailsByCheck.withLock { $0[check] = detail }
+  /// Records why a check fails, or `nil` if it passes.
+  package func report(_ check: String, failure: String?) {
+    failureDetailsByCheck.withLock { $0[check] = failure }
   }
 
   /// Registers a check that is evaluated for each `/readyz` request. `failure` returns the reason why the check fails,

@@ -61,26 +61,14 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   ///   - onReadinessChange: Called with the reason why the server is not ready to serve requests, or with `nil` once it is
   ///     ready.
   ///   - onDisabled: Called if reading the Secret is forbidden, in which case no webhooks are served.
-  package convenience init(
+  package init(
     secret: NamespacedName, names: [String], targets: [InjectionTarget], client: APIClient,
     time: TimeSource = .system, logger: Logger,
     onReadinessChange: @escaping @Sendable (_ failure: String?) -> Void = { _ in },
     onDisabled: @escaping @Sendable () -> Void = {}
   ) {
-    self.init(
-      secret: secret, planner: CertificatePlanner(dnsNames: names), targets: targets,
-      client: client,
-      time: time, logger: logger, onReadinessChange: onReadinessChange, onDisabled: onDisabled)
-  }
-
-  init(
-    secret: NamespacedName, planner: CertificatePlanner, targets: [InjectionTarget],
-    client: APIClient, time: TimeSource, logger: Logger,
-    onReadinessChange: @escaping @Sendable (_ failure: String?) -> Void,
-    onDisabled: @escaping @Sendable () -> Void = {}
-  ) {
     secretName = secret
-    self.planner = planner
+    planner = CertificatePlanner(dnsNames: names)
     self.client = client.withTimeout(.seconds(10))
     self.time = time
     self.logger = logger

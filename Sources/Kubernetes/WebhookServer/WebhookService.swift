@@ -77,7 +77,8 @@ package struct WebhookService: ServiceLifecycle.Service {
     case .issued(let secret, let targets):
       let reconciler = CertificateReconciler(
         secret: secret, names: [options.dnsName], targets: targets, client: client, time: time,
-        logger: logger, onReadinessChange: { reportReadiness($0) }, onDisabled: { markDisabled() })
+        logger: logger, onReadinessChange: { readiness.report(Check.certificates, failure: $0) },
+        onDisabled: { markDisabled() })
       let endpoint = makeEndpoint(reconciler.servedCertificate.source) {
         try await reconciler.servedCertificate.waitUntilAvailable()
       }
@@ -102,14 +103,6 @@ package struct WebhookService: ServiceLifecycle.Service {
     }
   }
 
-  private func reportReadiness(_ failure: String?) {
-    if let failure {
-      readiness.markFailing(Check.certificates, detail: failure)
-    } else {
-      readiness.markReady(Check.certificates)
-    }
-  }
-
   /// Marks the checks as ready, so that disabled webhooks do not block readiness.
   private func markDisabled() {
     for check in Check.all { readiness.markReady(check) }
@@ -122,7 +115,7 @@ package struct WebhookService: ServiceLifecycle.Service {
         _ = try source.load()
         return readiness.markReady(Check.certificates)
       } catch {
-        readiness.markFailing(Check.certificates, detail: error.description)
+        readiness.report(Check.certificates, failure: error.description)
       }
       try await time.sleep(for: .seconds(1))
     }

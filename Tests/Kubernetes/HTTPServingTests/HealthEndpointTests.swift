@@ -23,7 +23,7 @@ import Testing
       #expect(try await server.get("/readyz").body == "config: not ready yet")
       readiness.markReady("config")
       #expect(try await server.get("/readyz") == ok)
-      readiness.markFailing("sockets", detail: "no interface")
+      readiness.report("sockets", failure: "no interface")
       #expect(try await server.get("/readyz").body == "sockets: no interface")
       #expect(try await server.get("/healthz") == ok)
       #expect(try await server.get("/other").status == 404)

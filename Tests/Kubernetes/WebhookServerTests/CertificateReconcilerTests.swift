@@ -23,12 +23,11 @@ import Timekeeping
     var secret: NamespacedName
 
     func makeReconciler(
-      planner: CertificatePlanner = CertificatePlanner(dnsNames: ["localhost"]),
       targets: [InjectionTarget]? = nil, time: TimeSource = .system,
       onReadinessChange: @escaping @Sendable (String?) -> Void = { _ in }
     ) -> CertificateReconciler {
       CertificateReconciler(
-        secret: secret, planner: planner, targets: targets ?? [registration],
+        secret: secret, names: ["localhost"], targets: targets ?? [registration],
         client: cluster.client, time: time, logger: noOpLogger, onReadinessChange: onReadinessChange
       )
     }
