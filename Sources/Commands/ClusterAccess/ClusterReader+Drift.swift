@@ -38,8 +38,6 @@ extension ClusterReader {
   {
     let scope = kind.isNamespaced ? namespace : nil
     let options = ListOptions(representation: kind == InstalledCRD.resource ? .metadata : .json)
-    return try await read(kind, in: scope) {
-      try await client.list(kind, namespace: scope, options: options).items
-    }.value
+    return try await list(kind, in: scope, options: options).value
   }
 }

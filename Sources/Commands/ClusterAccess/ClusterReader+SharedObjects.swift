@@ -11,8 +11,8 @@ extension ClusterReader {
     var namespaces: [String: Set<String>] = [:]
     for (kind, name) in [
       (ClusterRoleBinding.resource, OperatorManifest.operatorRoleBindingName),
-      (Self.webhookConfigurationKind, WebhookServerNames.operator.configuration),
-      (Self.webhookConfigurationKind, WebhookServerNames.controller.configuration),
+      (ResourceKind.validatingWebhooks, WebhookServerNames.operator.configuration),
+      (ResourceKind.validatingWebhooks, WebhookServerNames.controller.configuration),
     ] {
       let result = try await read(kind, in: nil, reportsFailure: false) {
         try await client.get(kind, name)

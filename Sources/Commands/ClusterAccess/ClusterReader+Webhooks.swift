@@ -5,9 +5,6 @@ import KubernetesClient
 import MetalLBAPI
 
 extension ClusterReader {
-  static let webhookConfigurationKind = ResourceKind(
-    group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingWebhookConfiguration",
-    plural: "validatingwebhookconfigurations", isNamespaced: false)
 
   /// Returns the MetalLB and frr-k8s webhooks that have no ready endpoints or that the API server cannot reach.
   ///
@@ -18,9 +15,7 @@ extension ClusterReader {
     var found: [NamespacedName: UnavailableWebhook] = [:]
     // The kind of pool whose creation each Service validates.
     var probes: [NamespacedName: ResourceKind] = [:]
-    let registrations = try await read(Self.webhookConfigurationKind, in: nil) {
-      try await client.list(Self.webhookConfigurationKind).items
-    }
+    let registrations = try await list(.validatingWebhooks)
     for registration in registrations.value ?? [] {
       for webhook in registration["webhooks"]?.arrayValue ?? [] {
         guard let service = webhook["clientConfig"]?.webhookService else { continue }
@@ -40,10 +35,9 @@ extension ClusterReader {
         found[service, default: UnavailableWebhook(service: service)].rejectedKinds += kinds
       }
     }
-    let crdKind = CustomResourceDefinitions.resource
     for name in WebhookServerNames.controller.convertedCRDs {
-      let definition = try await read(crdKind, in: nil, reportsFailure: false) {
-        try await client.get(crdKind, name)
+      let definition = try await read(.customResourceDefinition, in: nil, reportsFailure: false) {
+        try await client.get(.customResourceDefinition, name)
       }
       let conversion = definition.value?[path: ["spec", "conversion"]]
       guard conversion?["strategy"] == "Webhook",

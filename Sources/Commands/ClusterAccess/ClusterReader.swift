@@ -83,6 +83,16 @@ package final class ClusterReader: Sendable {
     }
   }
 
+  /// Lists the objects of any kind as JSON.
+  func list(
+    _ kind: ResourceKind, in namespace: String? = nil, options: ListOptions = ListOptions(),
+    reportsFailure: Bool = true
+  ) async throws -> ReadResult<[JSONValue]> {
+    try await read(kind, in: namespace, reportsFailure: reportsFailure) {
+      try await client.list(kind, namespace: namespace, options: options).items
+    }
+  }
+
   /// Reads a list whose objects are decoded separately.
   func readList<Object: Sendable>(
     _ kind: ResourceKind, in namespace: String?, reportsFailure: Bool = true,

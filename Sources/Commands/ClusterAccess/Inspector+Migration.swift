@@ -43,13 +43,8 @@ extension MigrationPreview {
   /// - Throws: `InspectionError` if the user may not read the workloads.
   init(_ reader: ClusterReader, cluster: ClusterSnapshot, proposed: MetalLB?) async throws {
     let namespace = cluster.location.namespace
-    func list(_ kind: ResourceKind) async throws -> [JSONValue] {
-      try await reader.read(kind, in: namespace) {
-        try await reader.client.list(kind, namespace: namespace).items
-      }.items
-    }
-    let deployments = try await list(Deployment.resource)
-    let daemonSets = try await list(DaemonSet.resource)
+    let deployments = try await reader.list(Deployment.resource, in: namespace).items
+    let daemonSets = try await reader.list(DaemonSet.resource, in: namespace).items
     var cluster = cluster
     cluster.copyReadFailures(from: reader)
     try cluster.requireReadable(Deployment.resource, DaemonSet.resource)
@@ -82,9 +77,7 @@ extension MigrationPreview {
     var installers: [RenderedObject] = []
     for kind in installerKinds where groups.contains(kind.group) {
       // A failure does not make the preview inconclusive, because the installer can also run in another cluster.
-      let result = try await reader.read(kind, in: nil, reportsFailure: false) {
-        try await reader.client.list(kind).items
-      }
+      let result = try await reader.list(kind, reportsFailure: false)
       installers += result.items.map { RenderedObject(resource: kind, value: $0) }
     }
     checkInstaller(in: workloads + installers)
@@ -115,9 +108,7 @@ extension MigrationPreview {
       // The API server checks permissions first, so it forbids even a kind that it does not serve.
       guard kind.group.isEmpty || apiGroups.contains(kind.group) else { continue }
       let scope = ReferenceChecker.localKinds.contains(kind) ? namespace : nil
-      let result = try await reader.read(kind, in: scope) {
-        try await reader.client.list(kind, namespace: scope).items
-      }
+      let result = try await reader.list(kind, in: scope)
       objects += result.items.map { RenderedObject(resource: kind, value: $0) }
       if let failure = result.failure { readFailures.append(failure.message(kind.plural)) }
     }
@@ -136,12 +127,14 @@ extension ClusterReader {
     for (_, text) in CustomResourceDefinitions.packaged(namespace: namespace) {
       // An older installation may not serve the storage version.
       for schema in CRDSchema.all(in: try JSONValue(yaml: text)) {
-        guard let objects = try await storedObjects(of: schema.resource, in: namespace) else {
-          continue
+        let result = try await list(schema.resource, in: namespace)
+        if let failure = result.failure {
+          throw InspectionError(failure.message(schema.resource.plural))
         }
+        guard let objects = result.value else { continue }
         var namesByPath: [String: [String]] = [:]
         for object in objects {
-          let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
+          let name = object.namespacedName.name
           for path in schema.prunedFields(of: object) {
             namesByPath[path, default: []].append(name)
           }
@@ -153,16 +146,5 @@ extension ClusterReader {
       }
     }
     return fields
-  }
-
-  /// Returns nil if the API server does not serve this version of the kind.
-  private func storedObjects(of kind: ResourceKind, in namespace: String) async throws
-    -> [JSONValue]?
-  {
-    let result = try await read(kind, in: namespace) {
-      try await client.list(kind, namespace: namespace).items
-    }
-    if let failure = result.failure { throw InspectionError(failure.message(kind.plural)) }
-    return result.value
   }
 }

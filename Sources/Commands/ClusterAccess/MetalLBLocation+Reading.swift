@@ -48,11 +48,9 @@ extension MetalLBLocation {
   }
 
   private mutating func readRegistrations(_ reader: ClusterReader) async throws {
-    let webhookKind = ClusterReader.webhookConfigurationKind
+    let webhookKind = ResourceKind.validatingWebhooks
     async let pendingBindings = reader.list(ClusterRoleBinding.self, reportsFailure: false)
-    let configurations = try await reader.read(webhookKind, in: nil, reportsFailure: false) {
-      try await reader.client.list(webhookKind).items
-    }
+    let configurations = try await reader.list(webhookKind, reportsFailure: false)
     let bindings = try await pendingBindings
     try reader.throwIfServerUnresponsive()
     boundAccounts = Set(bindings.items.flatMap(\.metalLBAccounts))

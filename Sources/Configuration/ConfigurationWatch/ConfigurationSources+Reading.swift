@@ -46,8 +46,7 @@ extension ConfigurationSources {
     try await self.init(
       configMaps: configMaps ?? [], configMapName: LegacyDocument.configMapName, metalLB: metalLB,
       bgpType: bgpType)
-    nodes = try await addresses.nodeLabels
-    occupiedAddresses = try await addresses.occupied
+    (nodes, occupiedAddresses) = try await addresses
     retainedAddresses = RetainedAddresses.entries(of: try await retainedEntries.first)
     for mutation in try await mutations { mutation(&self) }
   }
@@ -150,7 +149,7 @@ extension APIClient {
   /// Reads the labels of the nodes, and the addresses that the cluster itself uses.
   fileprivate func clusterAddresses(
     namespace: String, readsNodes: Bool, onReadFailure: ConfigurationSources.ReadFailureHandler
-  ) async throws -> ClusterAddresses {
+  ) async throws -> (nodeLabels: [[String: String]]?, occupied: OccupiedAddresses) {
     async let states = readsNodes ? listHints(ConfigurationState.self, namespace: namespace) : []
     async let serviceCIDRs = listHints(ServiceCIDR.self, namespace: nil)
     async let apiServerSlices = listHints(
@@ -164,7 +163,7 @@ extension APIClient {
     let occupied = try await OccupiedAddresses(
       nodes ?? [], serviceCIDRs: serviceCIDRs, apiServerSlices: apiServerSlices,
       egressIPs: egressIPs, infrastructures: infrastructures, speakerStates: states)
-    return ClusterAddresses(nodeLabels: nodes?.map(\.metadata.labels), occupied: occupied)
+    return (nodes?.map(\.metadata.labels), occupied)
   }
 
   /// Lists objects that only refine warnings and predictions. Objects that cannot be read are omitted.

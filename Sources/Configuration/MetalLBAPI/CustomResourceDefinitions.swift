@@ -3,9 +3,7 @@ package import KubernetesAPI
 
 /// The CRDs in `crds/`, which are embedded in the binary.
 package enum CustomResourceDefinitions {
-  package static let resource = ResourceKind(
-    group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
-    plural: "customresourcedefinitions", isNamespaced: false)
+  package static let resource = ResourceKind.customResourceDefinition
 
   /// The plural name and YAML document of each CRD, sorted by plural name. The copies are not cached, to save memory.
   package static var yaml: [(plural: String, text: String)] {

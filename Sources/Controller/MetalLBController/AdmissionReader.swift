@@ -95,8 +95,7 @@ struct AdmissionReader: Sendable {
       sources.bgpAdvertisements
     ) = try await announcing
     (sources.bgpPeers, sources.bfdProfiles, sources.communities) = try await peering
-    sources.nodes = await addresses.nodeLabels
-    sources.occupiedAddresses = await addresses.occupied
+    (sources.nodes, sources.occupiedAddresses) = await addresses
     return sources
   }
 
@@ -135,7 +134,9 @@ struct AdmissionReader: Sendable {
     return try await (peers, profiles ?? [], communities ?? [])
   }
 
-  private func clusterAddresses() async -> ClusterAddresses {
+  private func clusterAddresses() async -> (
+    nodeLabels: [[String: String]]?, occupied: OccupiedAddresses
+  ) {
     async let states = cached(cluster.speakerStates)
     async let serviceCIDRs = cached(cluster.serviceCIDRs)
     async let apiServerSlices = cached(cluster.apiServerSlices)
@@ -146,7 +147,7 @@ struct AdmissionReader: Sendable {
       nodes ?? [], serviceCIDRs: serviceCIDRs ?? [], apiServerSlices: apiServerSlices ?? [],
       egressIPs: egressIPs ?? [], infrastructures: infrastructures ?? [],
       speakerStates: states ?? [])
-    return ClusterAddresses(nodeLabels: nodes?.map(\.metadata.labels), occupied: occupied)
+    return (nodes?.map(\.metadata.labels), occupied)
   }
 
   /// Reads a kind from the API server if the changed object can conflict with it, and otherwise from its informer.

@@ -89,3 +89,13 @@ package struct ListMeta: Codable, Sendable, Hashable {
   package var `continue`: String?
   package var remainingItemCount: Int64?
 }
+
+/// Kinds that have no Swift type.
+extension ResourceKind {
+  package static let customResourceDefinition = ResourceKind(
+    group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
+    plural: "customresourcedefinitions", isNamespaced: false)
+  package static let validatingWebhooks = ResourceKind(
+    group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingWebhookConfiguration",
+    plural: "validatingwebhookconfigurations", isNamespaced: false)
+}

@@ -62,12 +62,12 @@ extension APIClient {
     return page.metadata
   }
 
-  /// Returns the number of objects of a kind in all namespaces, without transferring them. Returns `nil` if the server
+  /// Returns the number of objects of a kind in one or all namespaces, without transferring them. Returns `nil` if the server
   /// does not report the number.
-  package func count(_ kind: ResourceKind) async throws -> Int? {
+  package func count(_ kind: ResourceKind, namespace: String? = nil) async throws -> Int? {
     let options = ListOptions(limit: 1, representation: .metadata)
     let (metadata, items) = try await fetchPage(
-      .list(kind, namespace: nil, options: options, token: nil))
+      .list(kind, namespace: namespace, options: options, token: nil))
     return metadata.continue ?? "" == ""
       ? items.count : metadata.remainingItemCount.map { Int(Int32(clamping: $0)) + items.count }
   }

@@ -6,21 +6,12 @@ package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
   package var name: String
 
   package static func validatingWebhooks(_ name: String) -> InjectionTarget {
-    InjectionTarget(
-      resource: ResourceKind(
-        group: "admissionregistration.k8s.io", version: "v1",
-        kind: "ValidatingWebhookConfiguration", plural: "validatingwebhookconfigurations",
-        isNamespaced: false),
-      name: name)
+    InjectionTarget(resource: .validatingWebhooks, name: name)
   }
 
   /// Returns the target for a CRD's conversion webhook. A CRD without a conversion webhook is left unchanged.
   package static func conversion(ofCRD name: String) -> InjectionTarget {
-    InjectionTarget(
-      resource: ResourceKind(
-        group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
-        plural: "customresourcedefinitions", isNamespaced: false),
-      name: name)
+    InjectionTarget(resource: .customResourceDefinition, name: name)
   }
 
   package var description: String { "\(resource.kind) \(name)" }

@@ -102,10 +102,7 @@ package final class Layer2Daemon: Sendable {
   /// Sets the interfaces that advertisements list by name. These are used even if they look like part of the Pod
   /// network, which is otherwise ignored.
   package func setNamedInterfaces(_ names: Set<String>) {
-    let old = state.withLock { state in
-      defer { state.namedInterfaces = names }
-      return state.namedInterfaces
-    }
+    let old = state.withLock { exchange(&$0.namedInterfaces, with: names) }
     if old != names { signal.wake() }
   }
 

@@ -4,9 +4,7 @@ import MetalLBAPI
 /// The objects that the API server needs to call a webhook server: the Service, the certificate Secret, and the
 /// webhook configuration. Conversion webhooks are configured in the CRDs.
 package enum WebhookRegistrations {
-  static let configurationResource = ResourceKind(
-    group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingWebhookConfiguration",
-    plural: "validatingwebhookconfigurations", isNamespaced: false)
+  static let configurationResource = ResourceKind.validatingWebhooks
 
   static func render(_ installation: OperatorManifest) throws -> [RenderedObject] {
     let namespace = installation.namespace

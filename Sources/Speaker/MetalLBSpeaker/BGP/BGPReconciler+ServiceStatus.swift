@@ -112,7 +112,9 @@ extension BGPReconciler {
     func mayCreate() async throws -> Bool {
       let now = reconciler.time.now
       if reconciler.state.withLock({ $0.statusLimit.isCountStale(now: now) }) {
-        let count = try await countObjects()
+        let count =
+          try await reconciler.client.count(
+            ServiceBGPStatus.resource, namespace: reconciler.options.namespace) ?? 1
         reconciler.state.withLock { $0.statusLimit.setCount(count, now: now) }
       }
       let (wasReached, isAllowed) = reconciler.state.withLock {
@@ -124,16 +126,6 @@ extension BGPReconciler {
           metadata: [LogKey.count: "\(ServiceBGPStatusLimit.maximumObjectCount)"])
       }
       return isAllowed
-    }
-
-    /// Counts the `ServiceBGPStatus` objects by listing them with a limit of 1 and reading `remainingItemCount`.
-    private func countObjects() async throws -> Int {
-      var request = APIRequest(
-        .get, ServiceBGPStatus.resource.path(namespace: reconciler.options.namespace))
-      request.addQueryItem("limit", "1")
-      let page = try await reconciler.client.send(request)
-      return (page["items"]?.arrayValue?.count ?? 0)
-        + Int(Int32(clamping: page["metadata"]?["remainingItemCount"]?.integerValue ?? 0))
     }
   }
 }
