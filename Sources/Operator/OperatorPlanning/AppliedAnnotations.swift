@@ -29,8 +29,7 @@ package enum AppliedAnnotations {
     -> Bool
   {
     let manager = FieldManager.renderedObjects
-    // Objects applied by earlier operator versions have no annotations. Avoid rewriting them just to add the
-    // annotations.
+    // An admission policy may remove the annotations. After a restart, only the stored values then avoid a write.
     if AppliedState.isCurrent(live.value, desired: object.value, manager: manager) { return true }
     let applied = annotated(object)
     let hash = applied[path: ["metadata", "annotations", hashAnnotation]]?.stringValue
