@@ -2479,6 +2479,9 @@ spec:
     - name: Progressing
       type: string
       jsonPath: .status.conditions[?(@.type=="Progressing")].status
+    - name: Version
+      type: string
+      jsonPath: .status.extensions.version
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
@@ -3805,7 +3808,7 @@ spec:
                 description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
                 x-kubernetes-validations:
-                - rule: '!has(self.speakers) || self.speakers == ''Enabled'' || !has(self.failover) || ( (!has(self.failover.detection) || self.failover.detection == ''Standard'') && (!has(self.failover.serviceProbes) || self.failover.serviceProbes == ''Enabled'') && (!has(self.failover.failedNodePods) || self.failover.failedNodePods == ''Keep'') && (!has(self.failover.connections) || self.failover.connections == ''Reset'') && (!has(self.failover.drainOn) || size(self.failover.drainOn) == 0))'
+                - rule: '!has(self.speakers) || self.speakers == ''Enabled'' || !has(self.failover) || ( (!has(self.failover.detection) || self.failover.detection == ''Standard'') && (!has(self.failover.serviceProbes) || self.failover.serviceProbes == ''Enabled'') && (!has(self.failover.failedNodePods) || self.failover.failedNodePods == ''Keep'') && (!has(self.failover.drainOn) || size(self.failover.drainOn) == 0))'
                   message: failover has no effect if speakers is Disabled; remove one of the fields
                 - rule: '!has(self.speakers) || self.speakers == ''Enabled'' || !has(self.icmpReplies) || self.icmpReplies == ''Disabled'''
                   message: icmpReplies has no effect if speakers is Disabled; remove one of the fields
@@ -3843,7 +3846,7 @@ spec:
                         - MarkNotReady
                       connections:
                         type: string
-                        description: 'What happens to open TCP connections when an address moves to another node or a router rehashes its ECMP flows: "Reset" (the default) or "Handover". With "Handover", the connections survive, because a node forwards the packets of unknown connections to the nodes that may hold them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover" requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The nodes that announce an address must share a subnet.'
+                        description: 'How speakers protect connections during a failover: "Handover" (the default) or "Reset". With "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP flows, and new connections avoid the Pods of a failed node before Kubernetes detects the failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both features off, so the speakers do not need NET_ADMIN.'
                         enum:
                         - Reset
                         - Handover
@@ -3989,6 +3992,16 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the status describes, or -1 if the operator has not processed the resource yet. Helm and Flux wait until it equals the current generation.
+              extensions:
+                type: object
+                description: The release that is fully rolled out. After an upgrade or a rollback, it appears only when the controller and the speakers on all ready nodes have been replaced and are ready.
+                properties:
+                  version:
+                    type: string
+                    description: Version of the operator that has completed the rollout, such as 1.0.0.
+                  image:
+                    type: string
+                    description: Image of the speakers, or of the controller if the speakers are disabled.
               conditions:
                 type: array
                 description: 'Conditions of the installation: Available (all components are ready), Progressing (a rollout is in progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot finish without your intervention), and PlatformSupported (the cluster meets MetalLB''s requirements).'

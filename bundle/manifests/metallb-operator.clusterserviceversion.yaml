@@ -1805,7 +1805,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.failover.connections
         displayName: Connections
-        description: 'What happens to open TCP connections when an address moves to another node or a router rehashes its ECMP flows: "Reset" (the default) or "Handover". With "Handover", the connections survive, because a node forwards the packets of unknown connections to the nodes that may hold them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover" requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The nodes that announce an address must share a subnet.'
+        description: 'How speakers protect connections during a failover: "Handover" (the default) or "Reset". With "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP flows, and new connections avoid the Pods of a failed node before Kubernetes detects the failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both features off, so the speakers do not need NET_ADMIN.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Reset
         - urn:alm:descriptor:com.tectonic.ui:select:Handover
@@ -1900,6 +1900,19 @@ spec:
         description: The metadata.generation that the status describes, or -1 if the operator has not processed the resource yet. Helm and Flux wait until it equals the current generation.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+      - path: extensions
+        displayName: Extensions
+        description: The release that is fully rolled out. After an upgrade or a rollback, it appears only when the controller and the speakers on all ready nodes have been replaced and are ready.
+      - path: extensions.version
+        displayName: Version
+        description: Version of the operator that has completed the rollout, such as 1.0.0.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.image
+        displayName: Image
+        description: Image of the speakers, or of the controller if the speakers are disabled.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions
         displayName: Conditions
         description: 'Conditions of the installation: Available (all components are ready), Progressing (a rollout is in progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot finish without your intervention), and PlatformSupported (the cluster meets MetalLB''s requirements).'

@@ -27,6 +27,9 @@ spec:
     - name: Progressing
       type: string
       jsonPath: .status.conditions[?(@.type=="Progressing")].status
+    - name: Version
+      type: string
+      jsonPath: .status.extensions.version
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
@@ -1537,7 +1540,6 @@ spec:
                     (!has(self.failover.detection) || self.failover.detection == 'Standard') &&
                     (!has(self.failover.serviceProbes) || self.failover.serviceProbes == 'Enabled') &&
                     (!has(self.failover.failedNodePods) || self.failover.failedNodePods == 'Keep') &&
-                    (!has(self.failover.connections) || self.failover.connections == 'Reset') &&
                     (!has(self.failover.drainOn) || size(self.failover.drainOn) == 0))
                   message: >-
                     failover has no effect if speakers is Disabled; remove one of the fields
@@ -1603,12 +1605,12 @@ spec:
                       connections:
                         type: string
                         description: >-
-                          What happens to open TCP connections when an address moves to another node or a router
-                          rehashes its ECMP flows: "Reset" (the default) or "Handover". With "Handover", the connections
-                          survive, because a node forwards the packets of unknown connections to the nodes that may hold
-                          them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover"
-                          requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The
-                          nodes that announce an address must share a subnet.
+                          How speakers protect connections during a failover: "Handover" (the default) or "Reset". With
+                          "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP
+                          flows, and new connections avoid the Pods of a failed node before Kubernetes detects the
+                          failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless
+                          admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both
+                          features off, so the speakers do not need NET_ADMIN.
                         enum: [Reset, Handover]
                       drainOn:
                         type: array
@@ -1784,6 +1786,18 @@ spec:
                 description: >-
                   The metadata.generation that the status describes, or -1 if the operator has not processed the
                   resource yet. Helm and Flux wait until it equals the current generation.
+              extensions:
+                type: object
+                description: >-
+                  The release that is fully rolled out. After an upgrade or a rollback, it appears only when the
+                  controller and the speakers on all ready nodes have been replaced and are ready.
+                properties:
+                  version:
+                    type: string
+                    description: Version of the operator that has completed the rollout, such as 1.0.0.
+                  image:
+                    type: string
+                    description: Image of the speakers, or of the controller if the speakers are disabled.
               conditions:
                 type: array
                 description: >-
