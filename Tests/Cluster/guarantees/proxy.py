@@ -27,8 +27,8 @@ _LAST_CHUNK = b"0\r\n\r\n"
 class Rule:
     """A fault for a share of the requests whose first line matches.
 
-    `value` is an HTTP status or a delay in seconds. For the action `answer`, it is a status and a body. For `edit`, it is a function
-    that changes each object in the response.
+    `value` is an HTTP status or a delay in seconds. For the action `answer`, it is a status, a body and optional header lines.
+    For `edit`, it is a function that changes each object in the response.
     """
 
     action: str
@@ -271,5 +271,6 @@ def _rejection(code):
     return _response(code, body.encode())
 
 
-def _response(code, body):
-    return b"HTTP/1.1 %d Injected\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%b" % (code, len(body), body)
+def _response(code, body, headers=()):
+    lines = [f"HTTP/1.1 {code} Injected", "Content-Type: application/json", f"Content-Length: {len(body)}", *headers]
+    return "\r\n".join([*lines, "", ""]).encode() + body
