@@ -110,9 +110,11 @@ def test_every_procedure_works_and_interrupts_traffic_only_where_the_page_warns(
 
     assert speaker_images(lab) == [OLDER_IMAGE] * len(lab.nodes)
     with losing_no_connection(address):
-        administrator.follow("Back up", "Upgrade", "Upgrade the manifest")
+        administrator.follow("Back up", "Upgrade the manifest")
         administrator.wait_for_rollout(IMAGE)
         assert speaker_images(lab) == [IMAGE] * len(lab.nodes)
+    # The older image contains this version, which reports the older CRDs as a problem. The health check can pass only now.
+    administrator.follow("Upgrade")
 
     with losing_no_connection(address):
         administrator.follow("Settings")
