@@ -64,7 +64,10 @@ struct PlanGrowthTests {
 
   @Test func `The routes of similar Services are compared once`() throws {
     let state = announcingState()
-    #expect(try PlanReport([peer(1)], to: state).workCounts == (services: 12, routes: 1, orders: 0))
+    let report = try PlanReport([peer(1)], to: state)
+    // One comparison finds the lost routes, and one the new ones.
+    #expect(report.workCounts == (services: 12, routes: 2, orders: 0))
+    #expect(report.plan.changes.count { $0.kind == .newlyAnnounced } == 12)
     let drain = DrainPlan("worker-1", services: state.services, endpoints: [:], in: state.cluster)
     #expect(drain.rows.count { $0.announcementProtocol == .bgp } == 12)
     #expect(drain.routeComparisonCount == 1)

@@ -37,43 +37,55 @@ struct AnnouncementOutlets {
   }
 }
 
-extension ClusterState {
-  /// Returns the outlets for the current addresses of a Service. Node selectors are not evaluated.
-  func outlets(of service: Service, in configuration: ValidatedConfiguration) -> AnnouncementOutlets
-  {
-    var outlets = AnnouncementOutlets()
-    for (address, pool) in announceableAddresses(of: service, in: configuration) {
-      for advertisement in pool.l2Advertisements(selecting: service) {
-        if advertisement.interfaces.isEmpty { outlets.usesAllInterfaces = true }
-        outlets.interfaces.formUnion(advertisement.interfaces)
+/// The advertisements that select an address of a Service.
+struct AddressAdvertisements: Hashable {
+  fileprivate var family: AddressFamily
+  fileprivate var layer2: [ConfiguredL2Advertisement]
+  fileprivate var bgp: [ConfiguredBGPAdvertisement]
+}
+
+extension AnnouncementOutlets {
+  /// Collects the outlets of a Service's addresses. Node selectors are not evaluated.
+  init(_ addresses: [AddressAdvertisements], in configuration: ValidatedConfiguration) {
+    self.init()
+    for address in addresses {
+      for advertisement in address.layer2 {
+        if advertisement.interfaces.isEmpty { usesAllInterfaces = true }
+        interfaces.formUnion(advertisement.interfaces)
       }
-      for advertisement in pool.bgpAdvertisements(selecting: service) {
-        outlets.usesBGP = true
+      for advertisement in address.bgp {
+        usesBGP = true
         for peer in configuration.peers
         where advertisement.selectsPeer(peer.name) && peer.families.contains(address.family) {
-          outlets.peers[peer.endpoint] = peer.name
+          peers[peer.endpoint] = peer.name
         }
       }
     }
-    return outlets
+  }
+}
+
+extension ClusterState {
+  /// Returns the outlets for the current addresses of a Service.
+  func outlets(of service: Service, in configuration: ValidatedConfiguration) -> AnnouncementOutlets
+  {
+    AnnouncementOutlets(advertisements(of: service, in: configuration), in: configuration)
   }
 
-  /// Returns whether a Service has any outlet.
-  func isAdvertised(_ service: Service, in configuration: ValidatedConfiguration) -> Bool {
-    announceableAddresses(of: service, in: configuration).contains { _, pool in
-      !pool.l2Advertisements(selecting: service).isEmpty
-        || !pool.bgpAdvertisements(selecting: service).isEmpty
-    }
-  }
-
-  private func announceableAddresses(of service: Service, in configuration: ValidatedConfiguration)
-    -> [(IPAddress, ConfiguredPool)]
+  /// Returns an entry for each current address of a Service that is advertised.
+  func advertisements(of service: Service, in configuration: ValidatedConfiguration)
+    -> [AddressAdvertisements]
   {
     let isHandled =
       service.hasClass(loadBalancerClass) || configuration.announcesOtherClassService(service)
     guard isHandled, !sources.areSpeakersDisabled else { return [] }
-    return service.ingressIPs.compactMap { IPAddress($0) }.compactMap { address in
-      configuration.pool(containing: address).map { (address, $0) }
+    return service.ingressIPs.compactMap { text in
+      guard let address = IPAddress(text), let pool = configuration.pool(containing: address) else {
+        return nil
+      }
+      let entry = AddressAdvertisements(
+        family: address.family, layer2: pool.l2Advertisements(selecting: service),
+        bgp: pool.bgpAdvertisements(selecting: service))
+      return entry.layer2.isEmpty && entry.bgp.isEmpty ? nil : entry
     }
   }
 }

@@ -16,7 +16,7 @@ package struct PlanReport: Sendable {
   package private(set) var unverified: [String] = []
   /// The objects of the input that cannot affect an address or a route.
   package private(set) var skipped: [String] = []
-  /// The numbers of affected Services, of comparisons of all routes, and of partly applied states that were checked.
+  /// The numbers of affected Services, of comparisons of all routes or outlets, and of partly applied states that were checked.
   private(set) var workCounts = (services: 0, routes: 0, orders: 0)
 
   /// Whether the result can change once the speakers have been queried.
@@ -69,11 +69,7 @@ package struct PlanReport: Sendable {
     let services = state.services(affectedBy: after, old: old.configuration, new: new.configuration)
     workCounts.services = services.count
     if !services.isEmpty { addLostAnnouncements(of: services, from: state, old, to: after, new) }
-    plan.addAnnouncementChanges(of: services, before: old.configuration, after: new.configuration) {
-      after.outlets(of: after.changedServices[$0.namespacedName] ?? $0, in: new.configuration)
-        .subtracting(state.outlets(of: $0, in: old.configuration)).summary
-        .map { (.newlyAnnounced, $0) }
-    }
+    addNewAnnouncements(of: services, from: state, old.configuration, to: after, new.configuration)
     let sharingDenial =
       state.cluster.configurationStates.isUnreadable
       ? "spec.extensions.localSharing: upstream's speakers cannot be ruled out, because the ConfigurationStates cannot be read"
@@ -120,7 +116,7 @@ package struct PlanReport: Sendable {
     let listed = Set(plan.changes.map(\.service))
     for service in services where !listed.contains(service.namespacedName) {
       // A Service that no advertisement selects has nothing to lose.
-      guard state.isAdvertised(service, in: old.configuration) else { continue }
+      guard !state.advertisements(of: service, in: old.configuration).isEmpty else { continue }
       let name = service.namespacedName
       let updated = after.changedServices[name] ?? service
       guard !after.deletedServices.contains(name), updated.effectiveType == service.effectiveType
@@ -132,7 +128,7 @@ package struct PlanReport: Sendable {
       let bgp = forecast.bgpOutcome(of: service)
       lostPeers.formUnion(bgp.lostPeers)
       let isAnnounced = layer2 != .unused || bgp.outcome != .unused
-      let isSelected = after.isAdvertised(updated, in: new.configuration)
+      let isSelected = !after.advertisements(of: updated, in: new.configuration).isEmpty
       switch [layer2, bgp.outcome].worst {
       case .broken(let reason): changes[name] = (.notAnnounced, reason)
       case .unverified(let reason): changes[name] = (.notVerified, reason)
@@ -171,6 +167,25 @@ package struct PlanReport: Sendable {
     warnings += lostPeers.sorted().map {
       "BGPPeer \($0) would lose routes that other peers keep"
     }
+  }
+
+  /// Adds the Services that would get another outlet. Services with the same advertisements share one comparison.
+  private mutating func addNewAnnouncements(
+    of services: [Service], from state: ClusterState, _ old: ValidatedConfiguration,
+    to after: ClusterState, _ new: ValidatedConfiguration
+  ) {
+    var additions: [[[AddressAdvertisements]]: AnnouncementOutlets] = [:]
+    plan.addAnnouncementChanges(of: services, before: old, after: new) { service in
+      let updated = after.changedServices[service.namespacedName] ?? service
+      let current = state.advertisements(of: service, in: old)
+      let next = after.advertisements(of: updated, in: new)
+      let added =
+        additions[[current, next]]
+        ?? AnnouncementOutlets(next, in: new).subtracting(AnnouncementOutlets(current, in: old))
+      additions[[current, next]] = added
+      return added.summary.map { (.newlyAnnounced, $0) }
+    }
+    workCounts.routes += additions.count
   }
 
   /// Returns the denials, changes of address and announcements that occur only in a certain order of the objects.
