@@ -158,7 +158,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
     let outcome: Result<Body, BodyReadError>?
     do {
       outcome = try await time.withTimeout(Self.bodyReadTimeout) {
-        await collectBody(of: request, limit: limit)
+        try await collectBody(of: request, limit: limit)
       }
     } catch {
       throw .incomplete
@@ -167,17 +167,16 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
     return try outcome.get()
   }
 
-  private func collectBody(of request: Request, limit: Int) async -> Result<Body, BodyReadError> {
+  /// - Throws: An error if the connection closes, or if the timeout cancels the task.
+  private func collectBody(of request: Request, limit: Int) async throws -> Result<
+    Body, BodyReadError
+  > {
     var body = Body(reservation: BodyBudget.Reservation(bodyBudget))
-    do {
-      for try await part in request.body {
-        let size = part.readableBytes
-        guard body.bytes.readableBytes + size <= limit else { return .failure(.tooLarge) }
-        guard body.reservation.reserve(size) else { return .failure(.budgetExhausted) }
-        body.bytes.writeImmutableBuffer(part)
-      }
-    } catch {
-      return .failure(.incomplete)
+    for try await part in request.body {
+      let size = part.readableBytes
+      guard body.bytes.readableBytes + size <= limit else { return .failure(.tooLarge) }
+      guard body.reservation.reserve(size) else { return .failure(.budgetExhausted) }
+      body.bytes.writeImmutableBuffer(part)
     }
     return .success(body)
   }
