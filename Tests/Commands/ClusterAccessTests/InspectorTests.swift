@@ -519,6 +519,7 @@ import Timekeeping
     async throws
   {
     try await withFixture { fixture in
+      _ = try await disableHandover(fixture)
       let change = { @Sendable (response: inout SpeakerResponse) async throws in
         response.rules = ["permission denied"]
       }

@@ -137,8 +137,10 @@ import Testing
     let problem = report.problems.first
     #expect(problem?.reason == .componentNotReady)
     #expect(problem?.message.mentions("controller", "speaker", "MetalLB") == true)
+    // An empty resource would not restore the user's settings.
+    #expect(problem?.advice.fixes == [])
     #expect(
-      problem?.advice.fixes == [
+      problem?.advice.map(\.command) == [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"MetalLB","metadata":{"name":"metallb","namespace":"metallb-system"}}' | kubectl apply -f -"#
       ])
   }

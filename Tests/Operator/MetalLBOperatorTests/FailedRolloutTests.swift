@@ -175,9 +175,10 @@ import Testing
           options: ListOptions(labelSelector: "component=speaker")
         ).items.map { $0.spec?.addedCapabilities.contains("NET_ADMIN") == true }
       }
-      func waitForPlatform(_ reason: MetalLBReason) async throws {
-        try await waitFor("it is available with \(reason)", fixture) {
-          $0.condition(.platformSupported)?.metalLBReason == reason
+      func waitForPlatform(reportsRejection: Bool) async throws {
+        try await waitFor("it is available, and reports a rejection: \(reportsRejection)", fixture)
+        {
+          $0.condition(.platformSupported)?.message.contains("NET_ADMIN") == reportsRejection
             && $0.condition(.available)?.status == .true
             && $0.condition(.degraded)?.status == .false
         }
@@ -187,14 +188,14 @@ import Testing
       try await fixture.denyNetAdmin(in: resource, of: before)
       try await setLogLevel("debug", fixture)
       try await fixture.withOperator(as: account) {
-        try await waitForPlatform(.netAdminRejected)
+        try await waitForPlatform(reportsRejection: true)
         #expect(try await speakersHaveNetAdmin() == [false, false])
         // The operator has applied no template other than the admitted one.
         let after = try await fixture.eventuallyExists(DaemonSet.self, "speaker")
         #expect(after.metadata.generation == before.metadata.generation.map { $0 + 1 })
 
         try await fixture.client.delete(NodeFailure.policyBinding, "no-net-admin")
-        try await waitForPlatform(.supported)
+        try await waitForPlatform(reportsRejection: false)
         #expect(try await speakersHaveNetAdmin() == [true, true])
       }
     }

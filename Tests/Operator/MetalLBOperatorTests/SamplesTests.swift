@@ -73,7 +73,7 @@ import Testing
     let environment = OperatorEnvironment(
       namespace: "metallb-system", images: .init(controller: image, speaker: image))
     let objects: [MetalLB] = try Self.objects(Self.documents(""))
-    #expect(objects.count == 4)
+    #expect(objects.count == 3)
     for object in objects {
       #expect(object.metadata.name == MetalLB.singletonName)
       #expect(

@@ -287,6 +287,7 @@ spec:
           allowPrivilegeEscalation: false
           capabilities:
             add:
+            - NET_ADMIN
             - NET_BIND_SERVICE
             - NET_RAW
             drop:

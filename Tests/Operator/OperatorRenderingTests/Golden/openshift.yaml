@@ -19,6 +19,7 @@ allowHostPorts: true
 allowPrivilegeEscalation: false
 allowPrivilegedContainer: false
 allowedCapabilities:
+- NET_ADMIN
 - NET_BIND_SERVICE
 - NET_RAW
 defaultAddCapabilities: []
@@ -433,6 +434,7 @@ spec:
           allowPrivilegeEscalation: false
           capabilities:
             add:
+            - NET_ADMIN
             - NET_BIND_SERVICE
             - NET_RAW
             drop:
