@@ -3849,8 +3849,8 @@ spec:
                         type: string
                         description: 'How speakers protect connections during a failover: "Handover" (the default) or "Reset". With "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP flows, and new connections avoid the Pods of a failed node before Kubernetes detects the failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both features off, so the speakers do not need NET_ADMIN.'
                         enum:
-                        - Reset
                         - Handover
+                        - Reset
                       drainOn:
                         type: array
                         description: Node states that move layer 2 addresses and BGP routes away from a node, provided that another eligible node exists. "Cordoned" means that the node is unschedulable. "OutOfService" means that the node has the node.kubernetes.io/out-of-service taint. "MaintenancePlanned", "DrainInProgress", "Drained", "MaintenanceInProgress" and "GracefulNodeShutdownInProgress" are Node conditions and require Kubernetes 1.37 or later. If omitted, none of these states has an effect.

@@ -1611,7 +1611,7 @@ spec:
                           failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless
                           admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both
                           features off, so the speakers do not need NET_ADMIN.
-                        enum: [Reset, Handover]
+                        enum: [Handover, Reset]
                       drainOn:
                         type: array
                         description: >-
