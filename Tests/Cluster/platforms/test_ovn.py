@@ -268,7 +268,7 @@ def test_handover_and_return_path_on_br_ex_need_local_gateway_mode(control_plane
         for node in nodes[1:]:
             eventually(lambda: rule in on(node.name, "nft list table ip metallb-handover"), f"{node.name} forwards packets")
         for node in nodes:
-            eventually(lambda: has_received_probes(on(node.name, "nft list counters")), f"probes reach {node.name}", 30)
+            eventually(lambda: has_received_probes(on(node.name, "nft list counters")), f"probes reach {node.name}")
         connection = cleanup.enter_context(connect(WEB, 80, 30))
         assert exchange(connection) == "node-1"
         with excluded(control_plane, "node-1"):

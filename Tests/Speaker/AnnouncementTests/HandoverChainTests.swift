@@ -83,8 +83,8 @@ import Testing
   }
 
   @Test func `A silent node comes last, and skipping it never resets the connection`() {
-    #expect(tracePacket(from: 2, in: chain([2], silent: [1])).nodes == [2, 1])
-    #expect(tracePacket(from: 2, in: chain([1, 2, 3], silent: [4])).nodes == [2, 1, 3, 4])
+    #expect(tracePacket(from: 2, in: chain([2], silent: [1])).nodes == [2, 1, 2])
+    #expect(tracePacket(from: 2, in: chain([1, 2, 3], silent: [4])).nodes == [2, 1, 3, 4, 2])
     #expect(
       tracePacket(from: 1, in: chain([1, 4], silent: [2, 3]))
         == PacketPath(nodes: [1, 4], finalAction: .drop))

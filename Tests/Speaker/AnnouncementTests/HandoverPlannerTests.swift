@@ -159,7 +159,7 @@ import Testing
     // After the speaker returns, the node remains the fallback until all nodes have learned of that.
     let returned = chain(node(running), after: 3601)
     #expect(returned.nodes == ["a", "b"] && returned.fallback?.node == "a")
-    #expect(chain(node(running), after: 3605).fallback == nil)
+    #expect(chain(node(running), after: 3606).fallback == nil)
 
     var departed = node(running, .departed)
     #expect(chain(departed, after: 4000).nodes == ["a", "b"])

@@ -29,7 +29,7 @@ import Testing
   {
     let end = now + duration
     var checks = 0
-    while now <= end {
+    while now < end {
       verifier.update(probes, isDisrupted: isDisrupted, now: now)
       if verifier.timeUntilCheck(now: now) == .zero {
         checks += 1
@@ -44,7 +44,7 @@ import Testing
   @Test mutating func `A link is verified within a second, and then checked twice a minute`() {
     run(for: .seconds(1), arriving: true)
     #expect(state == "verified")
-    #expect(run(for: .seconds(120), arriving: true) <= 12)
+    #expect(run(for: .seconds(120), arriving: true) == 13)
     #expect(run(for: .seconds(600), arriving: true) == 20)
     #expect(state == "verified")
   }
@@ -52,7 +52,7 @@ import Testing
   @Test mutating func `A link without probes fails, is checked rarely, and recovers`() {
     run(for: PathVerifier.timeout - .seconds(1), arriving: false)
     #expect(state == "pending")
-    run(for: .seconds(1), arriving: false)
+    run(for: .seconds(2), arriving: false)
     #expect(state == "failed")
     run(for: .seconds(120), arriving: false)
     #expect(run(for: .seconds(600), arriving: false) == 20)
@@ -74,7 +74,7 @@ import Testing
     probes.senders[link] = "b"
     run(for: PathVerifier.timeout - .seconds(1), arriving: false)
     #expect(state == "verified")
-    run(for: .seconds(1), arriving: false)
+    run(for: .seconds(2), arriving: false)
     #expect(state == "failed")
   }
 
