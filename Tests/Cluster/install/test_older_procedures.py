@@ -109,7 +109,7 @@ def test_the_commands_in_the_help_of_convert_replace_addresspools_without_a_lost
     commands = re.search(r"(?s)# Replace the AddressPools.*?\n(.*?)\n\s*\n", run("COLUMNS=200 metallb convert --help"))[1]
     with Streams(addresses) as streams, Requests(addresses, connect_timeout=3, timeout=30) as requests:
         run(commands)
-        wait_until(lambda: not api.find("ConfigMap", "config", NAMESPACE), "the operator has removed its ConfigMap")
+        wait_until(lambda: "addresses" not in api.get("ConfigMap", "config", NAMESPACE)["data"]["config"], "no old pool remains")
         installation.cli.expect("status --wait 1m")
         assert not streams.broken()
     assert not requests.failures()
