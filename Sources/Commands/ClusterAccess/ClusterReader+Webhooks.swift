@@ -1,3 +1,4 @@
+import ChangePlanning
 import Announcement
 import ClusterModel
 import KubernetesAPI
@@ -17,7 +18,7 @@ extension ClusterReader {
     var probes: [NamespacedName: ResourceKind] = [:]
     let registrations = try await list(.validatingWebhooks)
     for registration in registrations.value ?? [] {
-      for webhook in registration["webhooks"]?.arrayValue ?? [] {
+      for webhook in registration.elements("webhooks") {
         guard let service = webhook["clientConfig"]?.webhookService else { continue }
         if let kind = [IPAddressPool.resource, AddressPool.resource].first(
           where: webhook.validatesCreation)
@@ -27,10 +28,8 @@ extension ClusterReader {
         }
         // If the field is absent, the policy is Fail.
         guard webhook["failurePolicy"] != "Ignore" else { continue }
-        let kinds = (webhook["rules"]?.arrayValue ?? []).filter(\.matchesMetalLBGroup).flatMap {
-          rule in
-          (rule["resources"]?.arrayValue ?? []).compactMap(\.stringValue)
-        }
+        let rules = webhook.elements("rules").filter(\.matchesMetalLBGroup)
+        let kinds = rules.flatMap { $0.elements("resources") }.compactMap(\.stringValue)
         guard !kinds.isEmpty else { continue }
         found[service, default: UnavailableWebhook(service: service)].rejectedKinds += kinds
       }
@@ -69,7 +68,11 @@ extension ClusterReader {
       webhook.isUnreachable = true
       webhook.nodes = endpoints?.nodes.sorted() ?? []
     }
-    return try await addingDeploymentDetails(to: webhook)
+    webhook.rejectedKinds = Set(webhook.rejectedKinds).sorted()
+    let deployment = try await self.deployment(behind: webhook.service)
+    webhook.deployment = deployment?.metadata.name
+    webhook.replicas = deployment.map { $0.spec?.replicas ?? 1 }
+    return webhook
   }
 
   /// Creates an invalid pool as a dry run. The API server gives no sign when it skips a webhook that it cannot reach,
@@ -97,25 +100,16 @@ extension ClusterReader {
     }
   }
 
-  private func addingDeploymentDetails(to webhook: UnavailableWebhook) async throws
-    -> UnavailableWebhook
-  {
-    var webhook = webhook
-    webhook.rejectedKinds = Set(webhook.rejectedKinds).sorted()
-    let namespace = webhook.service.namespace
-    let service =
-      try await find(
-        Service.self, webhook.service.name, in: namespace, reportsFailure: false
-      ).value ?? nil
-    guard let selector = service?.spec?.selector, !selector.isEmpty else { return webhook }
-    let deployments = try await list(Deployment.self, in: namespace, reportsFailure: false).items
-    let deployment = deployments.first { deployment in
+  private func deployment(behind name: NamespacedName) async throws -> Deployment? {
+    let service = try await find(Service.self, name.name, in: name.namespace, reportsFailure: false)
+    guard let selector = (service.value ?? nil)?.spec?.selector, !selector.isEmpty else {
+      return nil
+    }
+    let deployments = try await list(Deployment.self, in: name.namespace, reportsFailure: false)
+    return deployments.items.first { deployment in
       let labels = deployment.spec?.template.metadata.labels ?? [:]
       return selector.allSatisfy { labels[$0.key] == $0.value }
     }
-    webhook.deployment = deployment?.metadata.name
-    webhook.replicas = deployment.map { $0.spec?.replicas ?? 1 }
-    return webhook
   }
 }
 
@@ -129,16 +123,16 @@ extension JSONValue {
 
   /// Returns whether a webhook is called when an object of a MetalLB kind is created.
   fileprivate func validatesCreation(of kind: ResourceKind) -> Bool {
-    (self["rules"]?.arrayValue ?? []).contains { rule in
-      rule.matchesMetalLBGroup && rule["operations"]?.arrayValue?.contains("CREATE") == true
-        && rule["resources"]?.arrayValue?.contains(.string(kind.plural)) == true
+    elements("rules").contains { rule in
+      rule.matchesMetalLBGroup && rule.elements("operations").contains("CREATE")
+        && rule.elements("resources").contains(.string(kind.plural))
     }
   }
 
   /// Whether a webhook rule lists a MetalLB or frr-k8s API group.
   fileprivate var matchesMetalLBGroup: Bool {
-    (self["apiGroups"]?.arrayValue ?? []).contains { group in
-      group.stringValue.map { $0 == metalLBGroup || $0.hasSuffix(".\(metalLBGroup)") } ?? false
+    elements("apiGroups").compactMap(\.stringValue).contains {
+      $0 == metalLBGroup || $0.hasSuffix(".\(metalLBGroup)")
     }
   }
 }

@@ -74,13 +74,10 @@ package struct Inspector: Sendable {
     package var readIssues: ReadIssues
   }
 
-  /// - Throws: `InspectionError` if the Service does not exist.
-  package func explain(_ name: NamespacedName) async throws -> Explanation {
-    try await explain(name, gateway: nil)
-  }
-
   /// - Parameter gateway: The checker for the Service's Gateway. If set, the Gateway's addresses are also checked.
-  package func explain(_ name: NamespacedName, gateway: GatewayChecker?) async throws -> Explanation
+  /// - Throws: `InspectionError` if the Service does not exist.
+  package func explain(_ name: NamespacedName, gateway: GatewayChecker? = nil) async throws
+    -> Explanation
   {
     let deadline = time.now.advanced(by: Layer2Owners.convergenceTime)
     while true {

@@ -53,10 +53,10 @@ struct SpeakerQueryClient: Sendable {
         var results = SpeakerQueryResults()
         for try await (node, outcome) in group {
           switch outcome {
-          case .responded(let response):
+          case .success(let response):
             results.responses[node] = response
             results.queryFailures[node] = ProbeReport.QueryFailure(response)
-          case .failed(let failure): results.queryFailures[node] = failure
+          case .failure(let failure): results.queryFailures[node] = failure
           }
         }
         return results
@@ -66,10 +66,7 @@ struct SpeakerQueryClient: Sendable {
     }
   }
 
-  private enum Outcome {
-    case responded(SpeakerResponse)
-    case failed(ProbeReport.QueryFailure)
-  }
+  private typealias Outcome = Result<SpeakerResponse, ProbeReport.QueryFailure>
 
   /// Queries one speaker. If the API server is slow or fails, the speaker is not reported as unresponsive.
   private func perform(
@@ -86,18 +83,18 @@ struct SpeakerQueryClient: Sendable {
       where !error.isRBACDenied && !error.affectsAllRequests
     {
       // A missing object means that the speaker's Pod was deleted, so the speaker counts as unresponsive.
-      return .failed(error.isNotFound ? .timedOut : .undelivered(error.summary))
+      return .failure(error.isNotFound ? .timedOut : .undelivered(error.summary))
     }
     try? await withdraw(query, from: speaker)
-    if let response = response ?? nil { return .responded(response) }
+    if let response = response ?? nil { return .success(response) }
     guard let delivered = delivery.withLock(\.self) else {
-      return .failed(
+      return .failure(
         .undelivered("the request timed out after \(timeout.components.seconds) s"))
     }
     // The speaker must make several similar API requests to respond, so a slow API server explains the timeout.
     let delay = delivered - start
-    guard delay * 4 >= timeout else { return .failed(.timedOut) }
-    return .failed(
+    guard delay * 4 >= timeout else { return .failure(.timedOut) }
+    return .failure(
       .undelivered(
         "the request took \(delay.latencyText), which left too little time for a response"))
   }

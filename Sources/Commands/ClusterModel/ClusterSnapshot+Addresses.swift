@@ -60,7 +60,7 @@ extension ClusterSnapshot {
 }
 
 extension Node {
-  var parsedAddresses: [IPAddress] {
+  package var parsedAddresses: [IPAddress] {
     (status?.addresses ?? []).compactMap { IPAddress($0.address) }
   }
 }

@@ -159,10 +159,8 @@ package struct ClusterSnapshot: Sendable {
   /// Explains why the kinds in a list could not be read.
   package func readFailureMessage(_ objects: String, _ kinds: [ResourceKind]) -> String {
     let inputs = kinds + unreadableInputs(of: kinds)
-    let failures = inputs.compactMap { failedKinds[$0] }.map {
-      ReadFailureReason.failed(reason: $0)
-    }
-    return (failures.first ?? .forbidden).message(objects)
+    let reason = inputs.compactMap { failedKinds[$0] }.first
+    return (reason.map(ReadFailureReason.failed) ?? .forbidden).message(objects)
   }
 
   /// Verifies that the given kinds were readable, so that a plan does not treat unreadable objects as absent.

@@ -4,7 +4,7 @@ package import NetworkAddresses
 /// The network probes and their results.
 package struct ProbeReport: Sendable, Hashable {
   /// The reason a speaker query failed or was not sent.
-  package enum QueryFailure: Sendable, Hashable {
+  package enum QueryFailure: Error, Hashable {
     /// The user passed `--no-probe`.
     case disabled
     /// The user lacks the RBAC permission to write queries to the API.

@@ -1,3 +1,4 @@
+import ClusterModel
 import ClusterConfiguration
 import Diagnosis
 import KubernetesAPI
@@ -72,7 +73,7 @@ extension InstallCommandPlan {
     }
     let replacesServiceLB =
       target.platformInfo.isK3s && !target.platformInfo.runsBuiltInLoadBalancer && className.isEmpty
-    let nodeAddresses = Set(target.nodes.flatMap { Self.addresses(of: $0) }.map(\.description))
+    let nodeAddresses = Set(target.nodes.flatMap(\.parsedAddresses).map(\.description))
     return Dictionary(grouping: services) { service -> Origin in
       guard ServiceAnnotations(service.metadata).allocatedFromPool == nil else {
         return .deletedPool

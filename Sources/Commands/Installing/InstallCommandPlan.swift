@@ -129,7 +129,7 @@ struct InstallCommandPlan {
     let rowLimit = 10
     var table = TextTable(header: ["NODE", "ADDRESSES"])
     for node in target.nodes.sortedByName().prefix(rowLimit) {
-      table.add([node.metadata.name, Self.addresses(of: node).map(\.description).cell])
+      table.add([node.metadata.name, node.parsedAddresses.map(\.description).cell])
     }
     let omittedCount = target.nodes.count - rowLimit
     return table.text(style) + (omittedCount > 0 ? "… and \(omittedCount) more\n" : "") + "\n"
@@ -378,7 +378,7 @@ struct InstallCommandPlan {
           ]))
     }
     let coveredNodes = target.nodes.sortedByName().filter { node in
-      Self.addresses(of: node).contains { address in ranges.contains { $0.contains(address) } }
+      node.parsedAddresses.contains { address in ranges.contains { $0.contains(address) } }
     }
     if !coveredNodes.isEmpty {
       checks.append(
@@ -390,7 +390,4 @@ struct InstallCommandPlan {
     return checks
   }
 
-  static func addresses(of node: Node) -> [IPAddress] {
-    (node.status?.addresses ?? []).compactMap { IPAddress($0.address) }
-  }
 }

@@ -132,16 +132,13 @@ extension Installer {
     try await wait(for: "the operator to stop") {
       try await havePodsStopped(["operator", "webhook-server"], in: namespace)
     }
-    for object in objects {
-      let isOperatorBinding =
-        object.resource == ClusterRoleBinding.resource
-        && object.name.name == OperatorManifest.operatorRoleBindingName
-      if !isOperatorBinding { try await delete(object.resource, object.name) }
+    let binding = NamespacedName(namespace: "", name: OperatorManifest.operatorRoleBindingName)
+    for object in objects
+    where (object.resource, object.name) != (ClusterRoleBinding.resource, binding) {
+      try await delete(object.resource, object.name)
     }
     // Delete this binding last, so that an interrupted run can still find the namespace.
-    try await client.unlessAbsent(ClusterRoleBinding.resource) {
-      try await client.delete(ClusterRoleBinding.self, OperatorManifest.operatorRoleBindingName)
-    }
+    try await delete(ClusterRoleBinding.resource, binding)
   }
 
   /// Returns whether the components' Pods are gone or past their grace period. Pods on an unreachable node never disappear.

@@ -41,13 +41,10 @@ struct RenderLeftoversCommand: ParsableCommand {
   private func readManifest() throws -> [JSONValue] {
     let objects = try readObjects([manifest])
     guard !objects.isEmpty else { throw ValidationError("\(manifest): no objects found") }
-    for object in objects {
-      let kind = object["kind"]?.stringValue ?? ""
-      guard !object.declaresHelmRelease else {
-        throw ValidationError(
-          "\(manifest): a \(kind) only references a Helm release; pass the output of \"helm get manifest\" instead"
-        )
-      }
+    if let release = objects.first(where: \.declaresHelmRelease) {
+      throw ValidationError(
+        "\(manifest): a \(release["kind"]?.stringValue ?? "") only references a Helm release; pass the output of \"helm get manifest\" instead"
+      )
     }
     return objects
   }

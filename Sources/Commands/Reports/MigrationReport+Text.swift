@@ -23,34 +23,29 @@ extension MigrationReport {
         ?? "is announced by \(move.currentNode), but would no longer be announced\(move.reason.map { ": \($0.message)" } ?? "")"
       return "Service \(move.service) \(what)"
     }
-    if !rejectionMessages.isEmpty {
-      lines.append(
-        "\(rejectionMessages.count.counted("object")) would be fully or partially rejected:")
-      lines += rejectionMessages.map { "  \($0)" }
+    func add(_ items: [some CustomStringConvertible], under heading: TerminalText) {
+      guard !items.isEmpty else { return }
+      lines.append(heading)
+      for item in items { lines.append("  \(item)") }
     }
-    if !prunedFields.isEmpty {
-      lines.append(
-        "\(prunedFields.count.counted("stored field")) would be pruned by this version's CRDs:")
-      lines += prunedFields.map { "  \($0)" }
-    }
-    if !lostSettings.isEmpty {
-      lines.append(
-        "\(lostSettings.count.counted("setting")) of the running workloads would be lost:")
-      lines += lostSettings.map { "  \($0)" }
-    }
-    if !brokenReferences.isEmpty {
-      lines.append("\(brokenReferences.count.counted("reference")) to MetalLB would stop working:")
-      lines += brokenReferences.map { "  \($0)" }
-    }
-    if !installerSettings.isEmpty {
-      lines.append(
+    add(
+      rejectionMessages,
+      under: "\(rejectionMessages.count.counted("object")) would be fully or partially rejected:")
+    add(
+      prunedFields,
+      under: "\(prunedFields.count.counted("stored field")) would be pruned by this version's CRDs:"
+    )
+    add(
+      lostSettings,
+      under: "\(lostSettings.count.counted("setting")) of the running workloads would be lost:")
+    add(
+      brokenReferences,
+      under: "\(brokenReferences.count.counted("reference")) to MetalLB would stop working:")
+    add(
+      installerSettings,
+      under:
         "Change \(installerSettings.count.counted("setting")) of the installer for the migration:")
-      lines += installerSettings.map { "  \($0.description)" }
-    }
-    if !readFailures.isEmpty {
-      lines.append("Some objects were not checked for references to MetalLB:")
-      lines += readFailures.map { "  \($0)" }
-    }
+    add(readFailures, under: "Some objects were not checked for references to MetalLB:")
     let manifest = try? (suggestedValues ?? suggestedResource)?.escapedYAML()
     if suggestedValues != nil {
       lines.append("When you switch the chart, keep your values and add these:")

@@ -196,19 +196,15 @@ extension StatusReport {
     }
     let triggers = info.drainTriggers.intersection(cluster.view.drainOn(of: node.name))
     if !triggers.isEmpty {
-      found.append(
-        (
-          .draining,
-          "the node is being drained (\(triggers.map(\.rawValue).sorted().formattedList())), so it announces an address only if no other node can"
-        ))
+      let text =
+        "the node is being drained (\(triggers.map(\.rawValue).sorted().formattedList())), so it announces an address only if no other node can"
+      found.append((.draining, text))
     }
     let elsewhere = localEndpoints.filter { $0.value.count(on: node.name) == 0 }.keys.sorted()
     if !elsewhere.isEmpty {
-      found.append(
-        (
-          .noLocalEndpoint,
-          "the node has no ready endpoint for these Services, whose externalTrafficPolicy is Local: \(elsewhere.map { "\($0)" }.formattedList(limit: 10))"
-        ))
+      let text =
+        "the node has no ready endpoint for these Services, whose externalTrafficPolicy is Local: \(elsewhere.map { "\($0)" }.formattedList(limit: 10))"
+      found.append((.noLocalEndpoint, text))
     }
     return found
   }

@@ -70,9 +70,7 @@ extension String {
     split(separator: " ", omittingEmptySubsequences: false).flatMap { word -> [String] in
       guard word.count > width, word.contains(",") else { return [String(word)] }
       let components = word.split(separator: ",", omittingEmptySubsequences: false)
-      return components.enumerated().map {
-        $0.offset == components.count - 1 ? "\($0.element)" : "\($0.element),"
-      }
+      return components.dropLast().map { "\($0)," } + components.suffix(1).map { String($0) }
     }
   }
 

@@ -82,9 +82,7 @@ package struct ClusterState: Sendable {
     if view.members.isEmpty { view.members = Set(view.nodes.keys) }
     return AnnouncementForecast.Side(cluster: cluster, view: view, changedServices: changedServices)
   }
-}
 
-extension ClusterState {
   /// Returns the Services for which a change alters anything that their announcement depends on.
   func services(
     affectedBy after: ClusterState, old: ValidatedConfiguration, new: ValidatedConfiguration

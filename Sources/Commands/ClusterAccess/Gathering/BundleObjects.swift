@@ -22,12 +22,8 @@ struct BundleObjects {
 
   /// Returns all kinds, in the order in which they must be added. Events refer to the other objects, and come last.
   static func kinds() throws -> [ResourceKind] {
-    let customKinds = try CustomResourceDefinitions.yaml.map { definition in
-      let value = try JSONValue(yaml: definition.text)["spec"] ?? [:]
-      let stored = value["versions"]?.arrayValue?.first { $0["storage"] == true }
-      return ResourceKind(
-        group: value["group"]?.stringValue ?? "", version: stored?["name"]?.stringValue ?? "",
-        kind: value[path: ["names", "kind"]]?.stringValue ?? "", plural: definition.plural)
+    let customKinds = try CustomResourceDefinitions.yaml.compactMap {
+      CRDSchema.all(in: try JSONValue(yaml: $0.text)).first?.resource
     }
     return customKinds + [Node.resource, Service.resource] + installationKinds + [Event.resource]
   }

@@ -60,13 +60,7 @@ extension Pod {
     notReadyReasonSuffix + (lastRestart.map { "; it has \($0.text(now: now))" } ?? "")
       + (terminationMessage.map { "; last error: \($0)" } ?? "")
   }
-}
 
-extension ContainerStatus {
-  var lastExit: JSONValue? { state?["terminated"] ?? lastState?["terminated"] }
-}
-
-extension Pod {
   /// The text that follows "is not ready" in a message. Empty if the Pod's status gives no reason.
   package var notReadyReasonSuffix: String {
     notReadyReason == "not ready" ? "" : ": \(notReadyReason)"
@@ -84,9 +78,7 @@ extension Pod {
     }
     return nil
   }
-}
 
-extension Pod {
   /// The time at which the Pod last became ready or unready.
   package var readinessTransitionTime: Timestamp? { condition("Ready")?.lastTransitionTime }
 
@@ -105,4 +97,8 @@ extension Pod {
       ContainerStatus.pullErrorReasons.contains($0.state?["waiting"]?["reason"]?.stringValue ?? "")
     }.map(\.image)
   }
+}
+
+extension ContainerStatus {
+  var lastExit: JSONValue? { state?["terminated"] ?? lastState?["terminated"] }
 }

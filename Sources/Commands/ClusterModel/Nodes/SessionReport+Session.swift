@@ -40,9 +40,6 @@ extension SessionReport.Session {
 
   package var localAS: UInt32 { settings.localASN ?? settings.myASN }
 
-}
-
-extension SessionReport.Session {
   /// - Parameters:
   ///   - status: The status of the session's BGPSessionState object.
   ///   - response: The speaker's response, or nil if the speaker was not queried or did not respond.

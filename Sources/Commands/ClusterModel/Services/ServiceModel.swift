@@ -37,10 +37,8 @@ package struct ServiceModel {
 
   /// The time at which a live node first reported the announcement.
   var announcedSince: Timestamp? {
-    if let since = model.reportedOwners(of: service.namespacedName).nodes.first?.since {
-      return since
-    }
-    return routes.filter { model.health[$0.node].canAnnounce(.bgp) }.compactMap(\.since).min()
+    model.reportedOwners(of: service.namespacedName).nodes.first?.since
+      ?? routes.filter { model.health[$0.node].canAnnounce(.bgp) }.compactMap(\.since).min()
   }
 
   private var routes: [(node: String, peers: [String], since: Timestamp?)] {

@@ -85,15 +85,11 @@ package struct AddressChecker: Sendable {
   /// The grace period for the controller to assign an address to a new Service.
   static let assignmentTimeout = Duration.seconds(5)
 
+  // MARK: Services with an address
+
   /// Reports where the Service's addresses come from, or why it has none.
   func check(commands: CommandBuilder, events: [Event] = []) -> Finding {
     guard !addresses.isEmpty else { return missingAddressCheck(commands: commands, events: events) }
-    return assignedAddressCheck(commands: commands)
-  }
-
-  // MARK: Services with an address
-
-  private func assignedAddressCheck(commands: CommandBuilder) -> Finding {
     let list = addresses.map(\.description).formattedList()
     guard cluster.canReadPools else {
       var message = list

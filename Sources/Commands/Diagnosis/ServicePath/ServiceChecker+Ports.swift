@@ -121,7 +121,7 @@ extension ServiceChecker {
         "the EndpointSlices do not list port \(port.sliceText)",
         available: service.slicePorts.map(\.text))
     }
-    guard case .string(let name)? = port.targetPort else {
+    guard let name = port.targetName else {
       return "the EndpointSlices do not list the port"
     }
     let containers = service.containerPorts
@@ -143,7 +143,7 @@ extension ServiceChecker {
     }
     // Offer a patch only for a named target port that no container declares. A numeric target port does not depend
     // on the container ports. If a container does declare the name, the problem is a protocol mismatch.
-    guard case .string(let name)? = port.targetPort,
+    guard let name = port.targetName,
       !service.containerPorts.contains(where: { $0.name == name })
     else { return editTargetPortAdvice }
     return likelyTargetPortAdvice(for: port, at: index)
@@ -223,11 +223,7 @@ extension Service.Port {
   }
 
   fileprivate var targetPortText: String {
-    switch targetPort {
-    case .int(let number)? where number > 0: "port \(number)"
-    case .string(let name)?: "port named \"\(name)\""
-    case .int, nil: "port \(port)"
-    }
+    targetName.map { "port named \"\($0)\"" } ?? "port \(targetNumber ?? port)"
   }
 
   /// The port name and protocol expected in an EndpointSlice, formatted for display.

@@ -11,11 +11,6 @@ extension ServiceChecker {
     owners.nodes.first.flatMap { probeReport.responses[$0.name]?.state }
   }
 
-  /// Returns the subnets of the interfaces on which the owner announces, if its speaker was queried.
-  private func networks(of owners: Layer2Owners) -> [CIDRBlock]? {
-    reportedState(of: owners)?.links?.flatMap(\.subnets)
-  }
-
   private var editL2AdvertisementAdvice: [Advice] {
     guard let advertisement = addressChecker.pool?.l2Advertisements.first else { return [] }
     return [commands.editAdvice(for: advertisement.source.reference)]
@@ -184,8 +179,8 @@ extension ServiceChecker {
     let names = Set(results.map(\.probingNode)).sorted()
     let links = Set(results.map(\.neighbor.interface)).sorted().formattedList()
     guard let first = replies.first else {
-      let isElsewhere =
-        isOnSubnet && networks(of: owners)?.contains { $0.contains(address) } == false
+      let announcingSubnets = reportedState(of: owners)?.links?.flatMap(\.subnets)
+      let isElsewhere = isOnSubnet && announcingSubnets?.contains { $0.contains(address) } == false
       // The network may route the address to the interface on which it is announced.
       let isRouted = isElsewhere && probeReport.hasArrived(address)
       var check = Finding(
