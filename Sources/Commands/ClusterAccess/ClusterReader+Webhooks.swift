@@ -1,5 +1,5 @@
-import ChangePlanning
 import Announcement
+import ChangePlanning
 import ClusterModel
 import KubernetesAPI
 import KubernetesClient
@@ -80,11 +80,8 @@ extension ClusterReader {
   private func isWebhookUnreachable(for kind: ResourceKind, in namespace: String) async throws
     -> Bool
   {
-    var pool: JSONValue = [
-      "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
-      "metadata": ["name": "metallb-webhook-probe", "namespace": .string(namespace)],
-      "spec": ["addresses": ["not-an-address"]],
-    ]
+    var pool = kind.object(
+      "metallb-webhook-probe", in: namespace, spec: ["addresses": ["not-an-address"]])
     if kind == AddressPool.resource { pool[path: ["spec", "protocol"]] = "layer2" }
     do {
       _ = try await client.create(pool, kind, options: WriteOptions(dryRun: true))

@@ -17,7 +17,7 @@ package struct ClusterSnapshot: Sendable {
   }
 
   /// The result of a test connection from the machine that runs the command.
-  package enum Reachability: Sendable { case reachable, unreachable, untested }
+  package enum Reachability: Sendable { case reachable, unreachable }
 
   package var location: MetalLBLocation
   /// The installed workloads, or nil if they cannot be read.
@@ -199,7 +199,7 @@ package struct ClusterSnapshot: Sendable {
   /// Replaces the Pods in MetalLB's namespace.
   package mutating func setPods(_ pods: [Pod]) { self.pods = pods }
 
-  /// Replaces the Pods from which ``proxyStates`` is derived.
+  /// Replaces the Pods from which ``nodesWithoutReadyProxy`` is derived.
   package mutating func setKubeProxyPods(_ pods: [Pod]) { kubeProxyPods = pods }
 
   private mutating func indexSpeakers() {
@@ -215,11 +215,6 @@ package struct ClusterSnapshot: Sendable {
 
   /// Whether all workloads are readable and none of them belongs to MetalLB. Pools remain after an uninstallation.
   package var isUninstalled: Bool { components.map { $0.isComplete && $0.all.isEmpty } ?? false }
-
-  /// Returns the result of the test connection to a pool.
-  package func reachability(of pool: ConfigurationObject) -> Reachability {
-    poolProbes[pool, default: .untested]
-  }
 
   /// The workloads. Empty if they cannot be read.
   package var workloads: [InstalledComponents.Component] { components?.all ?? [] }
@@ -264,5 +259,4 @@ package struct ClusterSnapshot: Sendable {
 
   /// The newest speaker Pod on a node.
   package func speaker(on node: String) -> Pod? { speakersByNode[node] }
-
 }

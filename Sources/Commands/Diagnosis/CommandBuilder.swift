@@ -1,3 +1,4 @@
+import ClusterModel
 package import KubernetesAPI
 
 /// Builds commands for the user to paste, including the cluster options that the user specified.
@@ -103,9 +104,7 @@ package struct CommandBuilder: Sendable, Hashable {
   package func apply(_ kind: ResourceKind, _ name: String, in namespace: String, spec: JSONValue?)
     -> ShellCommand
   {
-    var object: JSONValue = ["apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind)]
-    object["metadata"] = ["name": .string(name), "namespace": .string(namespace)]
-    object["spec"] = spec
+    let object = kind.object(name, in: namespace, spec: spec)
     return "echo \(object.jsonText) | \(kubectl("apply -f -"))"
   }
 }

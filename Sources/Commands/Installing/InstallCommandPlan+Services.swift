@@ -1,5 +1,5 @@
-import ClusterModel
 import ClusterConfiguration
+import ClusterModel
 import Diagnosis
 import KubernetesAPI
 import MetalLBAPI
@@ -118,10 +118,7 @@ extension InstallCommandPlan {
     guard request.metalLB == nil, target.metalLB == nil else {
       return [.nextStep("\(description), by setting that field in the MetalLB resource")]
     }
-    let object: JSONValue = [
-      "apiVersion": .string(MetalLB.resource.apiVersion), "kind": "MetalLB",
-      "metadata": ["name": .string(MetalLB.singletonName)], "spec": fields,
-    ]
+    let object = MetalLB.resource.object(MetalLB.singletonName, in: nil, spec: fields)
     var arguments: ShellCommand = "install --filename -"
     if let image = request.image { arguments = "\(arguments) --image \(image.description)" }
     for architecture in request.architectures {

@@ -101,12 +101,7 @@ struct InstallCommandPlan {
     }
     return specs.map { kind, spec in
       RenderedObject(
-        resource: kind,
-        value: [
-          "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
-          "metadata": ["name": .string(Self.poolName), "namespace": .string(target.namespace)],
-          "spec": spec,
-        ])
+        resource: kind, value: kind.object(Self.poolName, in: target.namespace, spec: spec))
     }
   }
 
@@ -389,5 +384,4 @@ struct InstallCommandPlan {
     }
     return checks
   }
-
 }

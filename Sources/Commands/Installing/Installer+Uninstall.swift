@@ -80,10 +80,7 @@ extension Installer {
     guard let spec = try await client.find(kind, name, namespace: namespace)?["spec"],
       spec.objectValue?.isEmpty == false
     else { return "" }
-    let object: JSONValue = [
-      "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
-      "metadata": ["name": .string(name), "namespace": .string(namespace)], "spec": spec,
-    ]
+    let object = kind.object(name, in: namespace, spec: spec)
     return try "These settings will be deleted. Save them if you want to install MetalLB again:\n\n"
       + object.terminalYAML() + "\n"
   }

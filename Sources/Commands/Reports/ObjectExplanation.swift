@@ -101,7 +101,7 @@ extension StatusReport {
     let source = cluster.configuration.pool(named: name)?.source
     let isAnnouncedExternally =
       cluster.areSpeakersDisabled
-      || source.map(cluster.reachability) == .reachable
+      || source.flatMap { cluster.poolProbes[$0] } == .reachable
     let usage = "has \(pool.availableCount) of \(pool.totalCount) addresses available"
     var result = InspectionResult.looksHealthy
     var text: TerminalText

@@ -149,7 +149,7 @@ package struct ServiceInventory: Sendable {
   package mutating func applyExternalAnnouncements(in cluster: ClusterSnapshot) {
     for index in rows.indices where rows[index].state == .notAnnounced {
       guard let pool = rows[index].configuredPool, !pool.isAdvertised else { continue }
-      if cluster.reachability(of: pool.source) == .reachable { rows[index].state = .assigned }
+      if cluster.poolProbes[pool.source] == .reachable { rows[index].state = .assigned }
     }
   }
 

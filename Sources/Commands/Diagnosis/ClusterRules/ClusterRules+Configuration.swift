@@ -40,7 +40,7 @@ extension ClusterRules {
       let isCertain = isComplete || warning.reason == .noNodeSelected
       let isDisproved =
         [.poolNotAdvertised, .outsideSubnet].contains(warning.reason)
-        && cluster.reachability(of: warning.object) == .reachable
+        && cluster.poolProbes[warning.object] == .reachable
       guard isCertain, !isDisproved, warning.reason != .duplicateDefinition else { return nil }
       var finding = Finding(warning, commands: commands)
       if warning.predictsNoAnnouncement { finding.dependsOn = [.configuration(warning.object)] }

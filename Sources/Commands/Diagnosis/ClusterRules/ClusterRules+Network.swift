@@ -104,15 +104,13 @@ extension ClusterRules {
 
   /// Reports each node that has a live speaker, but no working kube-proxy.
   func proxyProblems() -> [Finding] {
-    cluster.proxyStates.compactMap { node, state in
-      switch state {
-      case .ready, .unknown: nil
-      case .notReady(let pod):
+    cluster.nodesWithoutReadyProxy.map { node, pod -> Finding in
+      if let pod {
         Finding(
           .failed, .proxyNotReady, .node(node),
           "on \(node), kube-proxy is not ready\(pod.notReadyReasonSuffix)",
           advice: [commands.inspectAdvice(for: pod)], affects: [.node(node)], step: .dataPlane)
-      case .missing:
+      } else {
         // Another proxy may replace kube-proxy on some nodes, as during a migration.
         Finding(
           .warning, .proxyNotReady, .node(node),
