@@ -66,9 +66,8 @@ package struct Subject: Codable, Sendable, Hashable {
   package var name: String
   package var namespace: String?
 
-  package init(kind: String, apiGroup: String? = nil, name: String, namespace: String? = nil) {
+  package init(kind: String, name: String, namespace: String? = nil) {
     self.kind = kind
-    self.apiGroup = apiGroup
     self.name = name
     self.namespace = namespace
   }

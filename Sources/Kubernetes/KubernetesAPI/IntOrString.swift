@@ -24,10 +24,9 @@ extension IntOrString: Codable, ExpressibleByIntegerLiteral, ExpressibleByString
   }
 
   package func encode(to encoder: any Encoder) throws {
-    var container = encoder.singleValueContainer()
     switch self {
-    case .int(let value): try container.encode(value)
-    case .string(let value): try container.encode(value)
+    case .int(let value): try value.encode(to: encoder)
+    case .string(let value): try value.encode(to: encoder)
     }
   }
 }

@@ -14,13 +14,13 @@ package struct ObjectMeta: Sendable, Hashable {
   package var labels: [String: String]
   package var annotations: [String: String]
   package var ownerReferences: [OwnerReference]
-  package var finalizers: [String]
+  package var finalizers: [String] = []
 
   package init(
     name: String = "", generateName: String? = nil, namespace: String? = nil, uid: String? = nil,
     resourceVersion: String? = nil, generation: Int64? = nil, creationTimestamp: Timestamp? = nil,
     labels: [String: String] = [:], annotations: [String: String] = [:],
-    ownerReferences: [OwnerReference] = [], finalizers: [String] = []
+    ownerReferences: [OwnerReference] = []
   ) {
     self.name = name
     self.generateName = generateName
@@ -32,7 +32,6 @@ package struct ObjectMeta: Sendable, Hashable {
     self.labels = labels
     self.annotations = annotations
     self.ownerReferences = ownerReferences
-    self.finalizers = finalizers
   }
 
   package var namespacedName: NamespacedName {

@@ -321,14 +321,9 @@ package struct PodCondition: Codable, Sendable, Hashable {
   package var message: String?
   package var lastTransitionTime: Timestamp?
 
-  package init(
-    type: String, status: ConditionStatus, reason: String? = nil, message: String? = nil,
-    lastTransitionTime: Timestamp? = nil
-  ) {
+  package init(type: String, status: ConditionStatus, lastTransitionTime: Timestamp? = nil) {
     self.type = type
     self.status = status
-    self.reason = reason
-    self.message = message
     self.lastTransitionTime = lastTransitionTime
   }
 }

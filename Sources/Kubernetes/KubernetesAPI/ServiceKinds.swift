@@ -40,14 +40,12 @@ package struct Service: KubernetesResource {
     package var appProtocol: String?
 
     package init(
-      name: String? = nil, protocol: PortProtocol? = nil, port: Int, targetPort: IntOrString? = nil,
-      nodePort: Int? = nil
+      name: String? = nil, protocol: PortProtocol? = nil, port: Int, targetPort: IntOrString? = nil
     ) {
       self.name = name
       self.protocol = `protocol`
       self.port = port
       self.targetPort = targetPort
-      self.nodePort = nodePort
     }
 
     /// The port's protocol, or TCP if none is set.

@@ -164,10 +164,7 @@ extension Timestamp: Codable {
     self.init(String(decoding: bytes, as: UTF8.self))
   }
 
-  package func encode(to encoder: any Encoder) throws {
-    var container = encoder.singleValueContainer()
-    try container.encode(rfc3339)
-  }
+  package func encode(to encoder: any Encoder) throws { try rfc3339.encode(to: encoder) }
 }
 
 /// `metav1.MicroTime`, a timestamp with microsecond precision that is used by Leases and events.k8s.io.
@@ -176,8 +173,5 @@ package struct MicroTime: Sendable, Hashable, Codable {
 
   package init(_ time: Timestamp) { self.time = time }
   package init(from decoder: any Decoder) throws { time = try Timestamp(from: decoder) }
-  package func encode(to encoder: any Encoder) throws {
-    var container = encoder.singleValueContainer()
-    try container.encode(time.rfc3339Micro)
-  }
+  package func encode(to encoder: any Encoder) throws { try time.rfc3339Micro.encode(to: encoder) }
 }

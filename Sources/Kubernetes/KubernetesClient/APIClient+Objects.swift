@@ -7,10 +7,9 @@ package typealias ResourceList<Item> = (metadata: ListMeta, items: [Item])
 /// metadata. Namespaced kinds require a namespace, except when listing.
 extension APIClient {
   package func get(
-    _ kind: ResourceKind, _ name: String, namespace: String? = nil, subresource: String? = nil
+    _ kind: ResourceKind, _ name: String, namespace: String? = nil
   ) async throws -> JSONValue {
-    let path = try kind.objectPath(namespace: namespace, name: name, subresource: subresource)
-    return try await send(APIRequest(.get, path))
+    try await send(APIRequest(.get, kind.objectPath(namespace: namespace, name: name)))
   }
 
   /// Lists all objects of a kind in one namespace or in all namespaces, following pagination. If the continue token
@@ -87,14 +86,9 @@ extension APIClient {
   }
 
   package func create(
-    _ object: JSONValue, _ kind: ResourceKind, subresource: String? = nil,
-    options: WriteOptions = WriteOptions()
+    _ object: JSONValue, _ kind: ResourceKind, options: WriteOptions = WriteOptions()
   ) async throws -> JSONValue {
-    let key = object.namespacedName
-    var path = try kind.collectionPath(namespace: key.namespace)
-    if let subresource {
-      path = try kind.objectPath(namespace: key.namespace, name: key.name, subresource: subresource)
-    }
+    let path = try kind.collectionPath(namespace: object.namespacedName.namespace)
     var request = APIRequest(.post, path, json: object)
     request.add(options)
     return try await send(request)
@@ -102,12 +96,10 @@ extension APIClient {
 
   /// Replaces the object. If its metadata has a resource version, the request fails unless that version is current.
   package func update(
-    _ object: JSONValue, _ kind: ResourceKind, subresource: String? = nil,
-    options: WriteOptions = WriteOptions()
+    _ object: JSONValue, _ kind: ResourceKind, options: WriteOptions = WriteOptions()
   ) async throws -> JSONValue {
     let key = object.namespacedName
-    let path = try kind.objectPath(
-      namespace: key.namespace, name: key.name, subresource: subresource)
+    let path = try kind.objectPath(namespace: key.namespace, name: key.name)
     var request = APIRequest(.put, path, json: object)
     request.add(options)
     return try await send(request)

@@ -29,23 +29,17 @@ extension ClientConfiguration {
   /// Returns the first available configuration. Tries the given kubeconfig, then `KUBECONFIG`, then the Pod's service
   /// account, and finally `~/.kube/config`.
   package static func automatic(
-    kubeconfig: String? = nil, context: String? = nil,
-    environment: [String: String] = processEnvironment()
+    kubeconfig: String? = nil, environment: [String: String] = processEnvironment()
   ) throws(ClientConfigurationError) -> ClientConfiguration {
-    let named = kubeconfig.map { !$0.isEmpty } ?? false
-    if named || !(environment["KUBECONFIG"] ?? "").isEmpty {
-      return try .kubeconfig(path: kubeconfig, context: context, environment: environment)
+    if kubeconfig.nonEmpty != nil || environment["KUBECONFIG"].nonEmpty != nil {
+      return try .kubeconfig(path: kubeconfig, environment: environment)
     }
-    do throws(ClientConfigurationError) {
-      return try .inCluster(environment: environment)
-    } catch {
-      guard let home = environment["HOME"], fileExists("\(home)/.kube/config") else {
-        throw .notFound(
-          searched: ["--kubeconfig", "KUBECONFIG", serviceAccountRoot, "~/.kube/config"])
-      }
-      return try .kubeconfig(
-        path: "\(home)/.kube/config", context: context, environment: environment)
+    if let pod = try? inCluster(environment: environment) { return pod }
+    guard let home = environment["HOME"], fileExists("\(home)/.kube/config") else {
+      throw .notFound(
+        searched: ["--kubeconfig", "KUBECONFIG", serviceAccountRoot, "~/.kube/config"])
     }
+    return try .kubeconfig(path: "\(home)/.kube/config", environment: environment)
   }
 }
 

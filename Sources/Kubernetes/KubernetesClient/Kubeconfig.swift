@@ -18,18 +18,6 @@ struct Kubeconfig: Decodable, Sendable {
   struct NamedEntry<Value: Decodable & Sendable>: Decodable, Sendable {
     var name: String
     var value: Value?
-
-    init(name: String, value: Value) {
-      self.name = name
-      self.value = value
-    }
-
-    init(from decoder: any Decoder) throws {
-      let container = try decoder.container(keyedBy: EntryKeys.self)
-      name = try container.decodeIfPresent(String.self, forKey: .name) ?? ""
-      let key = EntryKeys.allCases.first { $0 != .name && container.contains($0) }
-      value = try key.flatMap { try container.decodeIfPresent(Value.self, forKey: $0) }
-    }
   }
 
   enum EntryKeys: String, CodingKey, CaseIterable { case name, context, cluster, user, `extension` }
@@ -164,6 +152,15 @@ struct Kubeconfig: Decodable, Sendable {
     contexts = (contexts ?? []) + (other.contexts ?? [])
     clusters = (clusters ?? []) + (other.clusters ?? [])
     users = (users ?? []) + (other.users ?? [])
+  }
+}
+
+extension Kubeconfig.NamedEntry {
+  init(from decoder: any Decoder) throws {
+    let container = try decoder.container(keyedBy: Kubeconfig.EntryKeys.self)
+    name = try container.decodeIfPresent(String.self, forKey: .name) ?? ""
+    let key = Kubeconfig.EntryKeys.allCases.first { $0 != .name && container.contains($0) }
+    value = try key.flatMap { try container.decodeIfPresent(Value.self, forKey: $0) }
   }
 }
 
