@@ -62,10 +62,10 @@ struct EventCorrelator {
   }
 
   mutating func decide(_ content: EventContent, now: Instant, wallTime: Timestamp) -> Decision {
-    guard tryConsumeBudget(for: content.object.withoutResourceVersion, now: now) else {
-      return .drop
-    }
-    let content = content.withoutResourceVersion
+    var content = content
+    // Events about different versions of an object must compare equal.
+    content.object.resourceVersion = nil
+    guard tryConsumeBudget(for: content.object, now: now) else { return .drop }
     let namespace = content.namespace
     if var entry = entries[content.hashValue], entry.lastUsed.duration(to: now) < Self.entryLifetime
     {
@@ -145,20 +145,5 @@ extension EventContent {
   /// The event's namespace, which is the involved object's namespace, or `default` if the object is cluster-scoped.
   var namespace: String {
     object.namespace.flatMap { $0.isEmpty ? nil : $0 } ?? "default"
-  }
-
-  /// A copy without the resource version, so that events about different versions of an object compare equal.
-  var withoutResourceVersion: EventContent {
-    var content = self
-    content.object = object.withoutResourceVersion
-    return content
-  }
-}
-
-extension ObjectReference {
-  var withoutResourceVersion: ObjectReference {
-    var reference = self
-    reference.resourceVersion = nil
-    return reference
   }
 }

@@ -231,14 +231,12 @@ package final class EventRecorder: ServiceLifecycle.Service {
 extension String {
   /// Returns the longest prefix of whole characters that fits in `limit` UTF-8 bytes.
   fileprivate func truncated(toUTF8Count limit: Int) -> String {
-    var end = startIndex
     var size = 0
-    for character in self {
+    let fitting = prefix { character in
       size += character.utf8.count
-      if size > limit { break }
-      end = index(after: end)
+      return size <= limit
     }
-    return String(self[..<end])
+    return String(fitting)
   }
 }
 

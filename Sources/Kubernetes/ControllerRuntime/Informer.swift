@@ -157,8 +157,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     case .rejected(let error) where error.isNotFound: return nil
     case .rejected, .notListed: break
     }
-    let options = ListOptions(
-      labelSelector: selection.labelSelector, fieldSelector: selection.fieldSelector)
+    let options = selection.listOptions
     return try? await time.withTimeout(timeout) { [client, selection] in
       try await client.listSeparately(R.self, namespace: selection.namespace, options: options)
         .objects
@@ -172,8 +171,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package func isUpToDate<Part: Equatable>(
     comparing relevantPart: (R) -> Part?
   ) async throws -> Bool {
-    let options = ListOptions(
-      labelSelector: selection.labelSelector, fieldSelector: selection.fieldSelector)
+    let options = selection.listOptions
     var parts: [NamespacedName: Part] = [:]
     var unreadableKeys: [NamespacedName] = []
     try await client.forEach(kind, namespace: selection.namespace, options: options) { encoded in

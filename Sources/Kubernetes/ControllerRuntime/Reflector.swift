@@ -18,6 +18,10 @@ actor Reflector<R: KubernetesResource> {
     /// Whether the selectors include an ``InformerFilter``.
     var isFiltered = false
 
+    var listOptions: ListOptions {
+      ListOptions(labelSelector: labelSelector, fieldSelector: fieldSelector)
+    }
+
     /// Returns the selection with the filter added to its selectors.
     func adding(_ filter: InformerFilter?) -> Selection {
       var selection = self
@@ -202,9 +206,8 @@ actor Reflector<R: KubernetesResource> {
 
   private func list() async throws -> WatchStateMachine<R>.Event {
     do {
-      var options = ListOptions(
-        labelSelector: selection.labelSelector, fieldSelector: selection.fieldSelector,
-        representation: representation)
+      var options = selection.listOptions
+      options.representation = representation
       options.acceptsGzip = acceptsGzip
       options.minimumResourceVersion = inheritedVersion
       let list = try await client.list(

@@ -46,11 +46,9 @@ package struct Watch<Key>: Sendable {
     _ informer: Informer<R>, waitsForSync: Bool = true,
     key: @escaping @Sendable (Change<R>) -> Key?
   ) {
-    self.init(
-      waitForSync: { if waitsForSync { try await informer.waitForSync() } },
-      subscribe: { enqueue in
-        informer.onChange { if let key = key($0) { enqueue(key) } }
-      })
+    self.init(waitingFor: waitsForSync ? [informer] : []) { enqueue in
+      informer.onChange { if let key = key($0) { enqueue(key) } }
+    }
   }
 
   /// Watches an informer with a custom handler. The handler updates the reconciler's state and adds keys to the
