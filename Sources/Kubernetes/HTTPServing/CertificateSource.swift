@@ -33,9 +33,7 @@ package enum CertificateSource: Sendable {
       }
     }
   }
-}
 
-extension CertificateSource {
   private static func load(
     certificatePath certificate: String, keyPath key: String, location: String
   ) throws(CertificateError) -> ServingCertificate {
@@ -69,17 +67,19 @@ package struct ServingCertificate: Sendable {
   package var chain: [NIOSSLCertificate]
   package var key: NIOSSLPrivateKey
 
-  package init(chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
-    self.chain = chain
-    self.key = key
-  }
-
   fileprivate var serverConfiguration: TLSConfiguration {
     var configuration = TLSConfiguration.makeServerConfiguration(
       certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
     // The server never verifies client certificates, so avoid loading the system trust store.
     configuration.trustRoots = .certificates([])
     return configuration
+  }
+}
+
+extension ServingCertificate {
+  package init(chainPEM: String, keyPEM: [UInt8]) throws {
+    chain = try NIOSSLCertificate.fromPEMBytes(Array(chainPEM.utf8))
+    key = try NIOSSLPrivateKey(bytes: keyPEM, format: .pem)
   }
 }
 

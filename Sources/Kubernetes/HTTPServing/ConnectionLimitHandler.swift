@@ -25,16 +25,11 @@ package final class ConnectionLimitHandler: ChannelDuplexHandler {
   private var isAcceptPaused = false
 
   private init(_ limits: ConnectionLimits, logger: Logger) {
-    let limits = limits.scaled(toDescriptorLimit: Self.descriptorLimit)
+    let descriptorLimit = Int(clamping: ProcessMetrics.softLimit(on: RLIMIT_NOFILE) ?? 1024)
+    let limits = limits.scaled(toDescriptorLimit: descriptorLimit)
     connectionTable = ConnectionTable(limits)
     maximumOpenChannels = limits.total * 5 / 4
     self.logger = logger
-  }
-
-  private static var descriptorLimit: Int {
-    var limit = rlimit()
-    guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return 1024 }
-    return Int(clamping: limit.rlim_cur)
   }
 
   /// Installs this handler at the head of a listening socket's pipeline. Also adds an error handler after SwiftNIO's

@@ -31,9 +31,9 @@ package enum ProcessMetrics {
     values["process_start_time_seconds"] = fields[22].map { bootTime + $0 / ticksPerSecond }
     values["process_virtual_memory_bytes"] = fields[23]
     values["process_resident_memory_bytes"] = fields[24].map { $0 * Double(getpagesize()) }
-    values["process_virtual_memory_max_bytes"] = softLimit(on: RLIMIT_AS)
+    values["process_virtual_memory_max_bytes"] = softLimit(on: RLIMIT_AS).map { Double($0) }
     values["process_open_fds"] = openDescriptorCount().map { Double($0) }
-    values["process_max_fds"] = softLimit(on: RLIMIT_NOFILE)
+    values["process_max_fds"] = softLimit(on: RLIMIT_NOFILE).map { Double($0) }
     let registry = PrometheusRegistry(help: [help])
     for (name, value) in values {
       if name.hasSuffix("_total") {
@@ -67,10 +67,10 @@ package enum ProcessMetrics {
     return count - 3
   }
 
-  private static func softLimit(on resource: __rlimit_resource) -> Double? {
+  static func softLimit(on resource: __rlimit_resource) -> rlim_t? {
     var limit = rlimit()
     guard getrlimit(__rlimit_resource_t(resource.rawValue), &limit) == 0 else { return nil }
-    return Double(limit.rlim_cur)
+    return limit.rlim_cur
   }
 
   private static func seconds(on clock: clockid_t) -> Double {

@@ -1,5 +1,4 @@
 import Cryptography
-import NIOSSL
 import Synchronization
 package import Timekeeping
 
@@ -26,9 +25,8 @@ package final class SelfSignedCertificate: Sendable {
     return try latest.withLock { latest in
       if let latest, latest.period.contains(now) { return latest.certificate }
       let pem = try Self.generatePEM(name: name, at: now)
-      let certificate = ServingCertificate(
-        chain: try NIOSSLCertificate.fromPEMBytes(Array(pem.certificate.utf8)),
-        key: try NIOSSLPrivateKey(bytes: Array(pem.key.utf8), format: .pem))
+      let certificate = try ServingCertificate(
+        chainPEM: pem.certificate, keyPEM: Array(pem.key.utf8))
       let renewalTime = now + Self.lifetimeSeconds - Self.renewalMarginSeconds
       latest = (certificate, now - Self.clockSkewSeconds..<renewalTime)
       return certificate

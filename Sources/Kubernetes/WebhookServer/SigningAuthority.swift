@@ -21,7 +21,9 @@ struct SigningAuthority: Sendable {
   let certificate: Certificate
   /// The private key in PKCS #1 PEM format, which is the only format that upstream MetalLB can read.
   let key: SecretBytes
+}
 
+extension SigningAuthority {
   /// Generates a new CA with the same subject and DNS name as upstream's CA.
   ///
   /// - Parameter now: The current Unix time.
@@ -33,12 +35,6 @@ struct SigningAuthority: Sendable {
       validity: now - CertificatePolicy.clockSkewAllowance..<now + policy.authorityLifetime
     ).selfSigned(with: key)
     self.key = SecretBytes(key.traditionalPEM)
-  }
-
-  /// - Parameter key: The private key that matches `certificate`.
-  init(certificate: Certificate, key: SecretBytes) {
-    self.certificate = certificate
-    self.key = key
   }
 
   /// Issues a server certificate that is valid for all `names` and expires no later than the CA.

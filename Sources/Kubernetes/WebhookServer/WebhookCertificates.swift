@@ -2,7 +2,6 @@ import Cryptography
 import HTTPServing
 import KubernetesAPI
 import KubernetesClient
-import NIOSSL
 
 /// The contents of a webhook server's Secret: the server certificate, the CAs that clients trust, and the private keys.
 /// The data keys match upstream's.
@@ -44,11 +43,7 @@ struct WebhookCertificates: Sendable, Hashable {
 
   /// The server certificate and key in the form that the TLS server needs.
   var servingCertificate: ServingCertificate {
-    get throws {
-      ServingCertificate(
-        chain: try NIOSSLCertificate.fromPEMBytes(Array(Self.pem(chain).utf8)),
-        key: try NIOSSLPrivateKey(bytes: key.bytes, format: .pem))
-    }
+    get throws { try ServingCertificate(chainPEM: Self.pem(chain), keyPEM: key.bytes) }
   }
 
   private static func pem(_ certificates: [Certificate]) -> String {

@@ -155,29 +155,27 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
     if let length = request.headers[.contentLength].flatMap({ Int($0) }), length > limit {
       throw .tooLarge
     }
-    let outcome: Result<Body, BodyReadError>?
+    let body: Body?
     do {
-      outcome = try await time.withTimeout(Self.bodyReadTimeout) {
+      body = try await time.withTimeout(Self.bodyReadTimeout) {
         try await collectBody(of: request, limit: limit)
       }
     } catch {
-      throw .incomplete
+      throw error as? BodyReadError ?? .incomplete
     }
-    guard let outcome else { throw .timedOut }
-    return try outcome.get()
+    guard let body else { throw .timedOut }
+    return body
   }
 
-  /// - Throws: An error if the connection closes, or if the timeout cancels the task.
-  private func collectBody(of request: Request, limit: Int) async throws -> Result<
-    Body, BodyReadError
-  > {
+  /// - Throws: `BodyReadError`, or another error if the connection closes or the timeout cancels the task.
+  private func collectBody(of request: Request, limit: Int) async throws -> Body {
     var body = Body(reservation: BodyBudget.Reservation(bodyBudget))
     for try await part in request.body {
       let size = part.readableBytes
-      guard body.bytes.readableBytes + size <= limit else { return .failure(.tooLarge) }
-      guard body.reservation.reserve(size) else { return .failure(.budgetExhausted) }
+      guard body.bytes.readableBytes + size <= limit else { throw BodyReadError.tooLarge }
+      guard body.reservation.reserve(size) else { throw BodyReadError.budgetExhausted }
       body.bytes.writeImmutableBuffer(part)
     }
-    return .success(body)
+    return body
   }
 }

@@ -4,7 +4,6 @@ package import KubernetesAPI
 package import KubernetesClient
 package import Logging
 import ServiceLifecycle
-package import Timekeeping
 
 /// The webhook settings of one process.
 package struct WebhookOptions: Sendable {
@@ -44,7 +43,6 @@ package struct WebhookService: ServiceLifecycle.Service {
   private let options: WebhookOptions
   private let handlers: [String: WebhookHandler]
   private let client: APIClient
-  private let time: TimeSource
   private let logger: Logger
   private let readiness: Readiness
   private let onListening: @Sendable (Int) async -> Void
@@ -60,13 +58,12 @@ package struct WebhookService: ServiceLifecycle.Service {
   /// - Parameter readiness: Must include the checks in ``Check/all``.
   package init(
     options: WebhookOptions, handlers: [String: WebhookHandler], client: APIClient,
-    readiness: Readiness, time: TimeSource = .system, logger: Logger,
+    readiness: Readiness, logger: Logger,
     onListening: @escaping @Sendable (Int) async -> Void = { _ in }
   ) {
     self.options = options
     self.handlers = handlers
     self.client = client
-    self.time = time
     self.logger = logger
     self.readiness = readiness
     self.onListening = onListening
@@ -76,7 +73,7 @@ package struct WebhookService: ServiceLifecycle.Service {
     switch options.certificates {
     case .issued(let secret, let targets):
       let reconciler = CertificateReconciler(
-        secret: secret, names: [options.dnsName], targets: targets, client: client, time: time,
+        secret: secret, names: [options.dnsName], targets: targets, client: client,
         logger: logger, onReadinessChange: { readiness.report(Check.certificates, failure: $0) },
         onDisabled: { markDisabled() })
       let endpoint = makeEndpoint(reconciler.servedCertificate.source) {
@@ -95,7 +92,6 @@ package struct WebhookService: ServiceLifecycle.Service {
     WebhookEndpoint(
       address: options.address, certificateSource: source, tlsOptions: options.tlsOptions,
       usesHTTP2: options.usesHTTP2, handlers: handlers, shutdownDelay: options.shutdownDelay,
-      time: time,
       logger: logger, waitUntilReady: waitUntilReady
     ) { port in
       readiness.markReady(Check.listening)
@@ -117,7 +113,7 @@ package struct WebhookService: ServiceLifecycle.Service {
       } catch {
         readiness.report(Check.certificates, failure: error.description)
       }
-      try await time.sleep(for: .seconds(1))
+      try await Task.sleep(for: .seconds(1))
     }
   }
 }
