@@ -55,16 +55,13 @@ extension Allocator {
   /// Returns the retention period of the pool that contains these addresses, or `nil` if there is no such pool or
   /// the pool does not retain addresses.
   package func retentionPeriod(of addresses: [IPAddress]) -> Duration? {
-    addresses.first.flatMap { table.slot(of: $0) }.flatMap {
-      table.pool(table.pool(of: $0)).retainFor
-    }
+    addresses.first.flatMap { table.pool(containing: $0)?.retainFor }
   }
 
   /// Returns when a retention ends, measured from the Unix epoch.
   package func expiry(of retention: Retention) -> Duration {
-    let hasPool = retention.addresses.first.flatMap { table.slot(of: $0) } != nil
-    let period =
-      hasPool ? retentionPeriod(of: retention.addresses) : Self.retentionPeriodWithoutPool
+    let pool = retention.addresses.first.flatMap { table.pool(containing: $0) }
+    let period = pool == nil ? Self.retentionPeriodWithoutPool : pool?.retainFor
     return retention.deletionTime + (period ?? .zero)
   }
 

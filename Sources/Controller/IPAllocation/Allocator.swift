@@ -81,7 +81,7 @@ package struct Allocator: Sendable {
 
   /// The pool that an address belongs to, even if the address is excluded.
   package func pool(of address: IPAddress) -> String? {
-    table.slot(of: address).map { table.pool(table.pool(of: $0)).name }
+    table.pool(containing: address)?.name
   }
 
   package func counters(ofPool name: String) -> PoolCounters? {
@@ -130,8 +130,7 @@ package struct Allocator: Sendable {
   private func selectorConflicts(in new: PoolTable) -> [ServiceKey: AllocationError] {
     var conflicts: [ServiceKey: AllocationError] = [:]
     for address in Set(claims.values.lazy.filter { $0.sharing != nil }.flatMap(\.addresses)) {
-      guard let slot = new.slot(of: address), !new.pool(new.pool(of: slot)).allowsLocalSharing
-      else { continue }
+      guard new.pool(containing: address)?.allowsLocalSharing == false else { continue }
       let services = self.services(on: address)
       guard let first = services.first,
         let other = services.first(where: { claims[$0]?.sharing != claims[first]?.sharing })

@@ -66,12 +66,11 @@ struct PoolTable: Sendable {
     availableUnpinnedPools = PerFamily(ipv4: FreeIndex(last: last), ipv6: FreeIndex(last: last))
     availableDualStackPools = FreeIndex(last: last)
     if unpinnedPools.isEmpty {
-      markUnpinnedPoolFull(at: 0, available: PerFamily(ipv4: false, ipv6: false))
+      availableUnpinnedPools.ipv4.markUsed(0)
+      availableUnpinnedPools.ipv6.markUsed(0)
+      availableDualStackPools.markUsed(0)
     }
-    for pool in unpinnedPools {
-      markUnpinnedPoolFull(
-        at: UInt128(pool - unpinnedPools.lowerBound), available: availableFamilies(of: pool))
-    }
+    for pool in unpinnedPools { markFullFamilies(ofUnpinnedPool: pool) }
     indexBlockStarts()
   }
 
@@ -193,6 +192,8 @@ extension PoolTable {
   func index(ofPool name: String) -> Int? { poolsByName[name] }
 
   func pool(of slot: PoolSlot) -> Int { blocks[slot.block].pool }
+
+  func pool(containing address: IPAddress) -> Pool? { slot(of: address).map { pool(pool(of: $0)) } }
 
   /// Finds the slot of an address by binary search. Returns `nil` if no pool contains it.
   func slot(of address: IPAddress) -> PoolSlot? {
@@ -331,8 +332,7 @@ extension PoolTable {
     let relativeIndex = slot.block - poolStates[pool].families[family].blocks.lowerBound
     poolStates[pool].families[family].availableBlocks.markUsed(UInt128(relativeIndex))
     if unpinnedPools.contains(pool), !poolStates[pool].families[family].hasFreeAddress {
-      markUnpinnedPoolFull(
-        at: UInt128(pool - unpinnedPools.lowerBound), available: availableFamilies(of: pool))
+      markFullFamilies(ofUnpinnedPool: pool)
     }
   }
 
@@ -363,7 +363,9 @@ extension PoolTable {
       ipv6: poolStates[pool].families.ipv6.hasFreeAddress)
   }
 
-  private mutating func markUnpinnedPoolFull(at position: UInt128, available: PerFamily<Bool>) {
+  private mutating func markFullFamilies(ofUnpinnedPool pool: Int) {
+    let position = UInt128(pool - unpinnedPools.lowerBound)
+    let available = availableFamilies(of: pool)
     if !available.ipv4 { availableUnpinnedPools.ipv4.markUsed(position) }
     if !available.ipv6 { availableUnpinnedPools.ipv6.markUsed(position) }
     if !available.ipv4 || !available.ipv6 { availableDualStackPools.markUsed(position) }

@@ -68,13 +68,12 @@ struct MemberlistSecretReconciler: SingletonReconciler {
       owner.kind != "Deployment" && !existing.contains { $0.uid == owner.uid }
     }
     guard !missing.isEmpty else { return }
-    let references = try (existing + missing).map { try JSONValue(encoding: $0) }
     _ = try await client.patch(
       Secret.resource, secret.metadata.name, namespace: options.namespace,
       .merge([
         "metadata": [
           "resourceVersion": .string(secret.metadata.resourceVersion ?? ""),
-          "ownerReferences": .array(references),
+          "ownerReferences": try JSONValue(encoding: existing + missing),
         ]
       ]))
   }

@@ -94,7 +94,9 @@ extension ServiceConvergence {
       let remaining = allocator.replacement(for: rival).filter { !wanted.contains($0) }
       trial.allocator.setReplacement(remaining, for: rival)
     }
-    guard let assignment = trial.allocator.allocateSpecificAddresses(request) else { return }
+    let isSpecific =
+      isExplicit || trial.allocator.preferredAddressesFit(for: request) != .unavailable
+    guard isSpecific, let assignment = try? trial.allocator.allocate(request) else { return }
     trial.chooseReplacements(for: rivals)
     let others = trial.displacedRequests.keys
     let isHarmless = others.allSatisfy {
@@ -163,15 +165,5 @@ extension ServiceConvergence {
       return (choices, record.creationOrder)
     }
     return ranks.sorted { $0 < $1 }.compactMap { displacedRequests[$0.age.key] }
-  }
-}
-
-extension Allocator {
-  /// Allocates the requested or previous addresses of a Service. Returns `nil` if they are not available.
-  mutating func allocateSpecificAddresses(_ request: ServiceRequest) -> Assignment? {
-    let isSpecific =
-      !request.requestedAddresses.isEmpty || preferredAddressesFit(for: request) != .unavailable
-    guard isSpecific else { return nil }
-    return try? allocate(request)
   }
 }

@@ -9,10 +9,9 @@ package struct FRRReloadError: Error, Hashable, CustomStringConvertible {
   static let notRunningMessage = "FRR is not running: check the logs of the frr container"
 
   package init(output: String) {
-    guard !FRROutput.reportsNoDaemons(output) else {
-      description = Self.notRunningMessage
-      return
-    }
-    description = FRROutput.errorLines(in: output.redactingPasswords).joined(separator: "; ")
+    description =
+      FRROutput.reportsNoDaemons(output)
+      ? Self.notRunningMessage
+      : FRROutput.errorLines(in: output.redactingPasswords).joined(separator: "; ")
   }
 }

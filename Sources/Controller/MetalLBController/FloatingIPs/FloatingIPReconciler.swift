@@ -51,8 +51,7 @@ final class FloatingIPReconciler: Reconciler {
   private let informers: ControllerInformers
   private let configuration: ConfigurationReconciler
   private let client: APIClient
-  private let namespace: String
-  private let loadBalancerClass: String
+  private let options: ControllerOptions
   private let hookClient: any FloatingIPClient
   private let recorder: EventRecorder
   private let metrics: ControllerMetrics
@@ -69,8 +68,7 @@ final class FloatingIPReconciler: Reconciler {
     self.informers = informers
     self.configuration = configuration
     self.client = client
-    namespace = options.namespace
-    loadBalancerClass = options.loadBalancerClass
+    self.options = options
     self.hookClient = hookClient
     self.recorder = recorder
     self.metrics = metrics
@@ -147,7 +145,7 @@ final class FloatingIPReconciler: Reconciler {
     let presence = informers.services.store.lookup(name)
     if case .unknown = presence { return }
     let service = presence.ifPresent
-    let isOwnClass = service?.hasClass(loadBalancerClass) ?? false
+    let isOwnClass = service?.hasClass(options.loadBalancerClass) ?? false
     let labels = service?.metadata.labels ?? [:]
     var sharingServices: [NamespacedName] = []
     let addresses = state.withLock { state -> Set<IPAddress> in
@@ -265,7 +263,7 @@ final class FloatingIPReconciler: Reconciler {
       return await hookClient.send(request, to: FloatingIPTarget(url: hook.url))
     }
     // All problems have the same message, so that it reveals nothing about other Secrets.
-    guard let secret = try await client.find(Secret.self, name, namespace: namespace),
+    guard let secret = try await client.find(Secret.self, name, namespace: options.namespace),
       let target = FloatingIPTarget(url: hook.url, secret: secret)
     else {
       return .failed(

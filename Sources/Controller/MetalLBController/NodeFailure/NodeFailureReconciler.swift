@@ -114,9 +114,9 @@ final class NodeFailureReconciler: SingletonReconciler {
     }
     var reports: [String: Set<String>] = [:]
     for state in undecodable + speakerStates.store.list().partial {
-      guard let (node, deadNodes) = state.deadNodeReport else { continue }
+      guard let node = state.speakerNode else { continue }
       switch nodes.store.lookup(NamespacedName(name: node)) {
-      case .present: reports[node] = deadNodes
+      case .present: reports[node] = Set(state.status?.extensions?.deadNodes ?? [])
       case .unknown: reports[node] = []
       case .absent: break
       }
@@ -285,11 +285,6 @@ extension Pod {
 }
 
 extension ConfigurationState {
-  /// The speaker's node and the nodes that the speaker considers dead.
-  fileprivate var deadNodeReport: (String, Set<String>)? {
-    speakerNode.map { ($0, Set(status?.extensions?.deadNodes ?? [])) }
-  }
-
   fileprivate mutating func dropUnusedFields() {
     metadata.annotations = [:]
     metadata.ownerReferences = []
