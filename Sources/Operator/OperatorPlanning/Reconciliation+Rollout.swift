@@ -32,7 +32,12 @@ extension Reconciliation {
     }
     var input = try await renderingInput(for: metalLB, backend: backend, runningSpeakers: running)
     input.prepullsSpeakerImage = pull.progress != .finished
-    var rendered = try await render(&input)
+    var rendered = try Workloads.render(input)
+    if let owner = try await recreatedClusterOwner(for: input, rendered: rendered) {
+      history.clusterOwner = owner
+      input.clusterScopedOwner = owner
+      rendered = try Workloads.render(input)
+    }
     let nameConflicts = try await nameConflicts(of: rendered)
     var rollout = Rollout(input: input, imagePull: pull.progress, nameConflicts: nameConflicts)
     guard nameConflicts.allSatisfy(\.isOptional) else { return rollout }
@@ -57,33 +62,30 @@ extension Reconciliation {
     }
     rollout.input = input
 
-    var state = observedState(for: input, runningSpeakers: running, restart: restart)
+    var state = RolloutPlan.State(
+      backend: backend, image: input.prepullsSpeakerImage ? .pulling : .available,
+      isRestarting: restart.pausesSpeakerRollout,
+      usesUpstreamImages: environment.images.areUpstreamImages)
+    observeWorkloads(speakers: running, in: &state)
     let applicable = rendered.filter { !skipped.contains(ObjectKey($0)) }
     rollout.unknownKinds = try await apply(applicable, state: &state)
 
     // The writes may have started a rollout, which the removal of old objects must wait for.
     let speakers =
       metalLB.runsSpeakers ? snapshot.daemonSets[ComponentName.speaker] ?? running : nil
-    var updated = observedState(for: input, runningSpeakers: speakers, restart: restart)
-    (updated.image, updated.missing) = (state.image, state.missing)
-    rollout.speakerHold = RolloutPlan(updated).speakerHold
-    if !metalLB.runsSpeakers { updated.speakers = .rolledOut }
-    try await removeObsoleteObjects(rendered: rendered, input: input, plan: RolloutPlan(updated))
+    observeWorkloads(speakers: speakers, in: &state)
+    rollout.speakerHold = RolloutPlan(state).speakerHold
+    if !metalLB.runsSpeakers { state.speakers = .rolledOut }
+    try await removeObsoleteObjects(rendered: rendered, input: input, plan: RolloutPlan(state))
     return rollout
   }
 
-  private func observedState(
-    for input: RenderingInput, runningSpeakers running: DaemonSet?, restart: RestartStatus
-  ) -> RolloutPlan.State {
-    RolloutPlan.State(
-      backend: input.backend, runningBackend: running.flatMap { BGPBackend(speaker: $0) },
-      speakers: phase(of: running.map { LiveWorkload($0) }),
-      controller: phase(of: snapshot.workload(ComponentName.controller)),
-      frrK8s: phase(of: snapshot.workload(ComponentName.frrK8s)),
-      image: input.prepullsSpeakerImage ? .pulling : .available,
-      isImageInUse: snapshot.isSpeakerImageInUse,
-      isRestarting: restart.pausesSpeakerRollout,
-      usesUpstreamImages: environment.images.areUpstreamImages)
+  private func observeWorkloads(speakers: DaemonSet?, in state: inout RolloutPlan.State) {
+    state.runningBackend = speakers.flatMap { BGPBackend(speaker: $0) }
+    state.speakers = phase(of: speakers.map { LiveWorkload($0) })
+    state.controller = phase(of: snapshot.workload(ComponentName.controller))
+    state.frrK8s = phase(of: snapshot.workload(ComponentName.frrK8s))
+    state.isImageInUse = snapshot.isSpeakerImageInUse
   }
 
   private func renderingInput(
@@ -121,25 +123,23 @@ extension Reconciliation {
     return input
   }
 
-  /// Renders the objects, and updates the owner of cluster-scoped objects if necessary.
+  /// Returns the new owner of cluster-scoped objects, or `nil` if the owner in `input` still applies.
   ///
   /// If that owner is a webhook configuration, a user can recreate it while the operator runs. The garbage collector
   /// then deletes every object that still refers to the previous UID.
-  private func render(_ input: inout RenderingInput) async throws -> [RenderedObject] {
-    let rendered = try Workloads.render(input)
+  private func recreatedClusterOwner(for input: RenderingInput, rendered: [RenderedObject])
+    async throws -> OwnerReference?
+  {
     let lacksClusterScopedObject = rendered.contains {
       !$0.resource.isNamespaced && snapshot.objects[ObjectKey($0)] == nil
     }
     guard lacksClusterScopedObject, let previous = input.clusterScopedOwner,
       previous.kind != Namespace.resource.kind
-    else { return rendered }
+    else { return nil }
     let owner = try await cluster.clusterOwner()
     // An uninstall deletes the webhook configuration first. Do not fall back to the Namespace as the owner: it
     // survives the uninstall, so the owned objects would never be garbage collected.
-    guard owner != previous, owner?.kind == previous.kind else { return rendered }
-    history.clusterOwner = owner
-    input.clusterScopedOwner = owner
-    return try Workloads.render(input)
+    return owner != previous && owner?.kind == previous.kind ? owner : nil
   }
 
   /// Applies the objects in order, and records in `state` which of them could not be applied. If one object is
@@ -152,34 +152,30 @@ extension Reconciliation {
     var failures: [any Error] = []
     var unknownKinds: Set<String> = []
     for object in rendered where RolloutPlan(state).allows(object) {
-      do {
-        if !snapshot.unservedKinds.contains(object.resource) {
-          let key = ObjectKey(object)
-          // An object that cannot be read may belong to another application.
-          if key.isOptional, snapshot.objects[key] == nil { _ = try await storedObject(key) }
-          try await apply(object)
-          continue
-        }
+      guard !snapshot.unservedKinds.contains(object.resource) else {
+        state.recordMissing(object)
         unknownKinds.insert(object.resource.kind)
-      } catch let error as KubernetesError
-        where error.isNotFound && object.resource.group == Monitors.group
-      {
-        unknownKinds.insert(object.resource.kind)
-      } catch let error as KubernetesError
-        where ObjectKey(object).isBestEffort && !error.isTransient
-      {
-        skippedWrites[ObjectKey(object)] = error.description
-      } catch {
-        if object.name.name == ComponentName.speakerImage,
-          error.asKubernetesError?.isTransient != true
-        {
-          state.image = .pullRejected
-          if state.isImageInUse { continue }
-        }
-        failures.append(error)
+        continue
       }
-      if let prerequisite = RolloutPlan.Prerequisite(object.resource) {
-        state.missing.insert(prerequisite)
+      let key = ObjectKey(object)
+      do {
+        // An object that cannot be read may belong to another application.
+        if key.isOptional, snapshot.objects[key] == nil { _ = try await storedObject(key) }
+        try await apply(object)
+      } catch {
+        state.recordMissing(object)
+        let rejection = error as? KubernetesError
+        let isPermanent = error.asKubernetesError?.isTransient != true
+        if rejection?.isNotFound == true, key.resource.group == Monitors.group {
+          unknownKinds.insert(key.resource.kind)
+        } else if let rejection, isPermanent, key.isBestEffort {
+          skippedWrites[key] = rejection.description
+        } else if isPermanent, key.name.name == ComponentName.speakerImage {
+          state.image = .pullRejected
+          if !state.isImageInUse { failures.append(error) }
+        } else {
+          failures.append(error)
+        }
       }
     }
     if let first = failures.first { throw first }
@@ -257,12 +253,13 @@ extension RolloutPlan {
   }
 }
 
-extension RolloutPlan.Prerequisite {
-  fileprivate init?(_ kind: ResourceKind) {
-    switch kind {
-    case NodeFailure.policy, NodeFailure.policyBinding: self = .admissionPolicy
-    case SecurityContextConstraints.resource, ConfigMap.resource: self = .speakerObjects
-    default: return nil
+extension RolloutPlan.State {
+  /// Records that an object could not be applied, if other objects depend on it.
+  fileprivate mutating func recordMissing(_ object: RenderedObject) {
+    switch object.resource {
+    case NodeFailure.policy, NodeFailure.policyBinding: missing.insert(.admissionPolicy)
+    case SecurityContextConstraints.resource, ConfigMap.resource: missing.insert(.speakerObjects)
+    default: break
     }
   }
 }

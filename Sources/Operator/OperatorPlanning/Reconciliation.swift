@@ -55,6 +55,8 @@ package final class Reconciliation {
         problem: .unreadableInput([failure]))
     }
     do {
+      // Stale Pods cannot use the API, so they need a restart even if the MetalLB resource is absent or invalid. The
+      // rollout also has to know whether the speakers are restarting.
       let restart = try await restartStalePods()
       if let metalLB {
         try await install(metalLB, restart: restart)
@@ -141,6 +143,7 @@ package final class Reconciliation {
 
   // MARK: Writing
 
+  /// Sends a write. This is the only place that changes the ``snapshot``, so that later steps see the written object.
   func write(_ action: ClusterWrite.Action, to key: ObjectKey) async throws {
     try await cluster.perform(ClusterWrite(key: key, action: action), updating: &snapshot)
   }

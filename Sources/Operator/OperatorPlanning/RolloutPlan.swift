@@ -36,12 +36,12 @@ struct RolloutPlan: Sendable, Hashable {
     var backend: BGPBackend
     /// The backend in the template of the speaker DaemonSet, if there is one.
     var runningBackend: BGPBackend?
-    var speakers: Phase
-    var controller: Phase
-    var frrK8s: Phase
+    var speakers = Phase.absent
+    var controller = Phase.absent
+    var frrK8s = Phase.absent
     var image: Image
     /// Whether the controller already runs the new speaker image, which shows that nodes can pull it.
-    var isImageInUse: Bool
+    var isImageInUse = false
     /// Whether the speakers are being restarted because their ServiceAccount was recreated.
     var isRestarting: Bool
     var usesUpstreamImages: Bool
