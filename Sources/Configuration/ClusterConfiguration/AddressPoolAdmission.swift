@@ -46,7 +46,6 @@ package struct AddressPoolAdmission: Sendable {
     let changed = candidates.filter { !$0.isUpToDate }.map {
       Contender($0.pool, value: Source.addressPool($0))
     }
-    var decisions: [Decision] = []
     for source in Contender.ranking(unchanged + current + changed) {
       switch source {
       case .addressPool(let candidate): decisions.append(decide(candidate))
@@ -56,7 +55,7 @@ package struct AddressPoolAdmission: Sendable {
         accept(parsed, from: ConfigurationObject(pool))
       }
     }
-    self.decisions = decisions.sorted { $0.pool.metadata.name < $1.pool.metadata.name }
+    decisions.sort { $0.pool.metadata.name < $1.pool.metadata.name }
   }
 
   /// The document to write to the ConfigMap, with its pools sorted by name.

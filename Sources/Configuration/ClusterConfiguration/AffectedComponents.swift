@@ -37,19 +37,15 @@ struct AffectedComponents: Sendable, Hashable {
     }
     let specified: [LabelSelector]
     let effective: [[LabelSelector]]
-    if let peer = sources.bgpPeers?.first(where: { object.refers(to: $0) })
-      ?? legacy?.peer(for: object)
-    {
+    if let peer = object.find(in: sources.knownPeers) ?? legacy?.peer(for: object) {
       specified = peer.spec.nodeSelectors ?? []
       effective = configuration.peers.filter { $0.source == object }.map(\.nodeSelectors)
-    } else if let advertisement = sources.bgpAdvertisements.first(where: { object.refers(to: $0) })
-    {
+    } else if let advertisement = object.find(in: sources.bgpAdvertisements) {
       specified = advertisement.spec?.nodeSelectors ?? []
       effective = configuration.pools.flatMap(\.bgpAdvertisements).filter { $0.source == object }
         .map(\.nodeSelectors)
     } else {
-      guard let advertisement = sources.l2Advertisements.first(where: { object.refers(to: $0) })
-      else { return }
+      guard let advertisement = object.find(in: sources.l2Advertisements) else { return }
       includesController =
         advertisement.spec?.extensions?.floatingIPHook != nil
         || configuration.pools.flatMap(\.l2Advertisements).contains {
@@ -82,12 +78,6 @@ extension ConfigurationAssessment {
       return peer.nodeSelectors.matches(labels) && !peer.selectsNode(labels: labels)
     }
     return affected.nodeSelectors?.contains { $0.matches(labels) } ?? true
-  }
-}
-
-extension ConfigurationObject {
-  fileprivate func refers(to resource: some KubernetesResource) -> Bool {
-    self == ConfigurationObject(resource)
   }
 }
 

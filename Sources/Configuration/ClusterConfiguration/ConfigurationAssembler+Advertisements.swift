@@ -12,7 +12,6 @@ extension ConfigurationAssembler {
       .map { Candidate($0, .l2Advertisement, ParsedL2Advertisement.init(_:)) }
     let successors = pools.successors
     let storedPools = Set(sources.ipAddressPools.map(\.metadata.name)).union(successors.keys)
-    var warnings: [ConfigurationWarning] = []
     assessment.problems += l2Advertisements.accept(candidates) { parsed, object in
       let configured = parsed.configured
       let selected = parsed.poolSelection.selectedPoolNames(in: pools, successors: successors)
@@ -28,12 +27,11 @@ extension ConfigurationAssembler {
           pools[name]?.configured.l2Advertisements.append(configured)
         }
       }
-      warnings += parsed.poolSelection.warnings(
+      assessment.warnings += parsed.poolSelection.warnings(
         for: object, selected: selected, pools: pools, stored: storedPools)
-      warnings += nodes.warnings(for: object, selectors: configured.nodeSelectors)
+      assessment.warnings += nodes.warnings(for: object, selectors: configured.nodeSelectors)
       return nil
     }
-    assessment.warnings += warnings
     assessment.problems += Self.removeConflictingGateways(
       from: &pools, of: sources.l2Advertisements, nodes: &nodes)
   }
@@ -84,7 +82,6 @@ extension ConfigurationAssembler {
     let storedPeers = sources.bgpPeers.map { Set($0.map(\.metadata.name)) }
     let successors = pools.successors
     let storedPools = Set(sources.ipAddressPools.map(\.metadata.name)).union(successors.keys)
-    var warnings: [ConfigurationWarning] = []
     let poolTimes = sources.ipAddressPools.creationTimes
     let advertisementTimes = sources.bgpAdvertisements.creationTimes
     var poolProblems: [ConfigurationProblem] = []
@@ -138,13 +135,13 @@ extension ConfigurationAssembler {
           pools[name]?.configured.bgpAdvertisements.append(configured)
         }
       }
-      warnings += parsed.poolSelection.warnings(
+      assessment.warnings += parsed.poolSelection.warnings(
         for: object, selected: selected, pools: pools, stored: storedPools)
-      warnings += nodes.warnings(for: object, selectors: configured.nodeSelectors)
+      assessment.warnings += nodes.warnings(for: object, selectors: configured.nodeSelectors)
       if let storedPeers {
         for name in configured.peers where !peerNames.contains(name) && !storedPeers.contains(name)
         {
-          warnings.append(
+          assessment.warnings.append(
             ConfigurationWarning(
               object: object, reason: .unknownPeer,
               "peer \"\(name)\" does not exist: correct the name in spec.peers, or create the BGPPeer"
@@ -152,7 +149,7 @@ extension ConfigurationAssembler {
           )
         }
         if peerNames.isEmpty, storedPeers.isEmpty {
-          warnings.append(
+          assessment.warnings.append(
             ConfigurationWarning(
               object: object, reason: .noPeer,
               "no BGPPeer exists, so the addresses are not advertised to any router: create a BGPPeer"
@@ -162,7 +159,6 @@ extension ConfigurationAssembler {
       return nil
     }
     assessment.problems += poolProblems
-    assessment.warnings += warnings
   }
 
   /// Checks for conflicting route attributes. Advertisements with Service selectors are skipped, because the speakers

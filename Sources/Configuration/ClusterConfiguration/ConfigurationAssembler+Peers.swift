@@ -25,7 +25,6 @@ extension ConfigurationAssembler {
       Candidate($0, .bfdProfile, ConfiguredBFDProfile.init(_:))
     }
     var accepted: [String: ConfiguredBFDProfile] = [:]
-    var warnings: [ConfigurationWarning] = []
     assessment.problems += profiles.accept(candidates) { profile, object in
       // An entry from a deleted ConfigMap is superseded by the BFDProfile that has the entry's converted name.
       let name = object.isConfigMap ? LegacyDocument.objectName(profile.name) : nil
@@ -40,12 +39,11 @@ extension ConfigurationAssembler {
         if let difference = profile.difference(from: other) {
           return difference.conflictError(owner: other.source)
         }
-        warnings.append(.duplicateDefinition(by: other.source, and: object))
+        assessment.warnings.append(.duplicateDefinition(by: other.source, and: object))
       }
       accepted[profile.name] = profile
       return nil
     }
-    assessment.warnings += warnings
     return accepted
   }
 
@@ -54,16 +52,15 @@ extension ConfigurationAssembler {
     assessment: inout ConfigurationAssessment
   ) -> AcceptedCommunities {
     var candidates: [Candidate<CommunityNames>] = []
-    if let legacy, !legacy.document.communities.isEmpty {
-      candidates.append(
-        Candidate(
-          key: CandidateKey(kind: .legacyCommunities, name: ""),
-          object: legacy.configurationObject(forEntry: "bgp-communities"),
-          version: Result { () throws(FieldError) in
-            try CommunityNames(legacy.document.communities)
-          }))
-    }
     if let legacy {
+      let names = legacy.document.communities
+      if !names.isEmpty {
+        candidates.append(
+          Candidate(
+            key: CandidateKey(kind: .legacyCommunities, name: ""),
+            object: legacy.configurationObject(forEntry: "bgp-communities"),
+            version: Result { () throws(FieldError) in try CommunityNames(names) }))
+      }
       candidates += legacy.invalidCandidates(
         .legacyCommunities, accepted: communities, readable: candidates)
     }
@@ -105,7 +102,6 @@ extension ConfigurationAssembler {
     var accepted: [ConfiguredPeer] = []
     var byName: [String: ConfigurationObject] = [:]
     var conflictChecker = PeerConflictChecker(backend: sources.backend)
-    var warnings: [ConfigurationWarning] = []
     var overlaps: [ConfigurationProblem] = []
     // The names of the BGPPeers that lost a conflict with a ConfigMap entry, keyed by entry name.
     var displaced: [String: String] = [:]
@@ -132,7 +128,7 @@ extension ConfigurationAssembler {
       }
       if let duplicateIndex {
         let other = accepted[duplicateIndex]
-        warnings.append(.duplicateDefinition(by: other.source, and: object))
+        assessment.warnings.append(.duplicateDefinition(by: other.source, and: object))
         byName[other.name] = nil
         accepted.remove(at: duplicateIndex)
         peer.excludedNodeSelectors = other.excludedNodeSelectors
@@ -167,7 +163,6 @@ extension ConfigurationAssembler {
       accepted[index].name = name
     }
     assessment.problems += overlaps
-    assessment.warnings += warnings
     return accepted
   }
 }

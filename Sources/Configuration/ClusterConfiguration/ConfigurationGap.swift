@@ -70,18 +70,15 @@ package struct ConfigurationGapFinder {
   /// - Parameter awaitedKinds: The BGP kinds that are needed, but have not been listed yet.
   package func gaps(awaiting awaitedKinds: Set<ResourceKind> = []) -> [ConfigurationGap] {
     var gaps = assessment.problems.filter { $0.consequence == .excluded }.compactMap(gap(for:))
-    for kind in awaitedKinds.sorted(by: { $0.kind < $1.kind }) {
-      var gap = ConfigurationGap(UnreadableSource(kind: kind, message: "").object, cause: .awaited)
-      gap.bgp = allServices
-      gaps.append(gap)
-    }
-    if nodeLabels == nil {
-      let node = UnreadableSource(kind: Node.resource, message: "").object
-      var gap = ConfigurationGap(node, cause: .unreadable)
-      gap.bgp = allServices
-      gaps.append(gap)
-    }
+    gaps += awaitedKinds.sorted { $0.kind < $1.kind }.map { bgpGap(of: $0, cause: .awaited) }
+    if nodeLabels == nil { gaps.append(bgpGap(of: Node.resource, cause: .unreadable)) }
     return gaps
+  }
+
+  private func bgpGap(of kind: ResourceKind, cause: ConfigurationGap.Cause) -> ConfigurationGap {
+    var gap = ConfigurationGap(UnreadableSource(kind: kind, message: "").object, cause: cause)
+    gap.bgp = allServices
+    return gap
   }
 
   private var pools: [ConfiguredPool] { assessment.configuration.pools }
@@ -95,17 +92,17 @@ package struct ConfigurationGapFinder {
       mayDefinePool: problem.affectsPools)
     switch object.reference.kind {
     case IPAddressPool.resource.kind:
-      gap.otherClasses = find(object, in: sources.ipAddressPools).map {
+      gap.otherClasses = object.find(in: sources.ipAddressPools).map {
         Set($0.spec.extensions?.announceForClasses ?? [])
       }
     case Namespace.resource.kind: break
     case L2Advertisement.resource.kind:
-      let spec = find(object, in: sources.l2Advertisements)?.spec
+      let spec = object.find(in: sources.l2Advertisements)?.spec
       gap.layer2 = scopes(
         names: spec?.ipAddressPools, selectors: spec?.ipAddressPoolSelectors,
         serviceSelectors: spec?.serviceSelectors)
     case BGPAdvertisement.resource.kind:
-      let spec = find(object, in: sources.bgpAdvertisements)?.spec
+      let spec = object.find(in: sources.bgpAdvertisements)?.spec
       gap.bgp = scopes(
         names: spec?.ipAddressPools, selectors: spec?.ipAddressPoolSelectors,
         serviceSelectors: spec?.serviceSelectors)
@@ -114,11 +111,6 @@ package struct ConfigurationGapFinder {
     default: return nil
     }
     return gap
-  }
-
-  /// Returns nil if the object is undecodable.
-  private func find<R: KubernetesResource>(_ object: ConfigurationObject, in objects: [R]) -> R? {
-    objects.first { ConfigurationObject($0) == object }
   }
 
   private func addEntries(of problem: ConfigurationProblem, to gap: inout ConfigurationGap) {
@@ -154,7 +146,7 @@ package struct ConfigurationGapFinder {
     let selection = try? PoolSelection(names: Array(Set(names ?? [])), selectors: selectors ?? [])
     let areWellFormed = (try? SelectorValidation.check(serviceSelectors, field: "")) != nil
     return pools.filter { pool in
-      guard let stored = find(pool.source, in: sources.ipAddressPools) else { return false }
+      guard let stored = pool.source.find(in: sources.ipAddressPools) else { return false }
       return ([pool.name] + pool.inheritedNames).contains {
         selection?.selects(name: $0, labels: stored.metadata.labels) ?? true
       }

@@ -66,12 +66,8 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   /// Returns whether the two advertisements are equivalent. Advertisements with node preferences are never equivalent,
   /// because their weights are summed.
   func isEquivalent(to other: Self) -> Bool {
-    preferredNodes.isEmpty && other.preferredNodes.isEmpty && nodeSelectors == other.nodeSelectors
-      && interfaces == other.interfaces && serviceSelectors == other.serviceSelectors
-      && detectsDuplicateAddresses == other.detectsDuplicateAddresses
-      && isBalanced == other.isBalanced
-      && isStickyAcrossRestarts == other.isStickyAcrossRestarts
-      && respondsToAddressResolution == other.respondsToAddressResolution
-      && floatingIPHook == other.floatingIPHook && gateways == other.gateways
+    var other = other
+    other.source = source
+    return preferredNodes.isEmpty && self == other
   }
 }

@@ -12,10 +12,8 @@ struct NamespaceSelection {
   /// Returns the names of the Namespaces that match at least one selector.
   mutating func names(matching selectors: [LabelSelector]) -> Set<String> {
     if let cached = cachedNames[selectors] { return cached }
-    var names: Set<String> = []
-    for (name, labels) in namespaces where selectors.contains(where: { $0.matches(labels) }) {
-      names.insert(name)
-    }
+    let selected = namespaces.filter { _, labels in selectors.contains { $0.matches(labels) } }
+    let names = Set(selected.map(\.name))
     cachedNames[selectors] = names
     return names
   }

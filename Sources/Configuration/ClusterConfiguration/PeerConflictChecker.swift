@@ -83,11 +83,7 @@ struct PeerConflictChecker {
     if backend == .native, peer.sourceAddress != other.sourceAddress {
       remedy += ", or set a different sourceAddress on each peer"
     }
-    let field: String
-    switch peer.endpoint {
-    case .address: field = "spec.peerAddress"
-    case .interface: field = "spec.interface"
-    }
+    let field = if case .address = peer.endpoint { "spec.peerAddress" } else { "spec.interface" }
     // The message starts with upstream's wording, because scripts and tests match on it.
     return FieldError(
       .conflictingPeers, field: field, rival: other.source,

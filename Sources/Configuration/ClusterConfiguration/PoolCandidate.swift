@@ -66,6 +66,11 @@ extension ConfigurationObject {
   package init(_ configMap: ConfigMap, pool name: String) {
     self.init(configMap, entry: "pool \"\(name)\"")
   }
+
+  /// Returns the object that this refers to, or nil if it is undecodable or of another kind.
+  func find<R: KubernetesResource>(in objects: [R]) -> R? {
+    objects.first { ConfigurationObject($0) == self }
+  }
 }
 
 extension FieldError {

@@ -96,7 +96,7 @@ extension ConfigurationSources {
   fileprivate func mayDefineReference(
     of problem: ConfigurationProblem, in source: UnreadableSource
   ) -> Bool {
-    var peer: BGPPeer? { knownPeers.first { ConfigurationObject($0) == problem.object } }
+    var peer: BGPPeer? { problem.object.find(in: knownPeers) }
     let reason = problem.error.reason
     return switch source.kind {
     case Secret.resource:

@@ -74,12 +74,8 @@ private struct LegacyReader {
     }
     var mapping = try LegacyMapping(
       root, entry: .document, path: "", unknownKeyCollector: unknownKeys)
-    if mapping.contains("communities") && mapping.contains("bgp-communities") {
-      problems.append(
-        mapping.problem(
-          .conflictingKeys, "communities",
-          "both 'bgp-communities' and its former name 'communities' are set: move all entries to 'bgp-communities'"
-        ))
+    if let problem = mapping.conflict(of: "bgp-communities", withFormer: "communities") {
+      problems.append(problem)
     }
     let mayUseEarlyFormat =
       !mapping.contains("bgp-communities") && !mapping.contains("bfd-profiles")

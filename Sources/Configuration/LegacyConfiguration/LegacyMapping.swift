@@ -55,6 +55,14 @@ struct LegacyMapping {
       message: message)
   }
 
+  /// Returns a problem if a key is set under both its current and its former name.
+  func conflict(of key: String, withFormer former: String) -> LegacyProblem? {
+    guard contains(key), contains(former) else { return nil }
+    return problem(
+      .conflictingKeys, former,
+      "both '\(key)' and its former name '\(former)' are set: move all entries to '\(key)'")
+  }
+
   /// Throws for the first unread key. If `unknownKeyCollector` is set, adds all unread keys to it instead.
   func checkForUnknownKeys() throws(LegacyProblem) {
     for key in keys where !readKeys.contains(key.name) {
@@ -74,7 +82,7 @@ struct LegacyMapping {
   }
 
   mutating func readRequiredString(_ key: String) throws(LegacyProblem) -> String {
-    guard let text = try readString(key), !text.isEmpty else {
+    guard let text = try readString(key) else {
       throw problem(.missingKey, key, "\(key) is required")
     }
     return text
@@ -120,7 +128,6 @@ struct LegacyMapping {
   mutating func readDuration(_ key: String) throws(LegacyProblem) -> Duration? {
     guard let node = read(key) else { return nil }
     let text = try string(node, keyPath(key))
-    guard !text.isEmpty else { return nil }
     guard let value = Duration(goDuration: text), value >= .zero else {
       throw typeMismatch(node, at: keyPath(key), expected: "a duration such as 90s or 1m30s")
     }

@@ -60,11 +60,7 @@ extension LegacyPool {
   ) throws(LegacyProblem) -> [String] {
     let addresses = try mapping.readStrings("addresses")
     let blocks = try mapping.readStrings("cidr")
-    guard addresses == nil || blocks == nil else {
-      throw mapping.problem(
-        .conflictingKeys, "cidr",
-        "both 'addresses' and its former name 'cidr' are set: move all entries to 'addresses'")
-    }
+    if let problem = mapping.conflict(of: "addresses", withFormer: "cidr") { throw problem }
     guard let list = addresses ?? blocks, !list.isEmpty else {
       throw mapping.problem(
         .missingKey, "addresses", "the pool has no addresses: add a CIDR such as 192.0.2.0/24")
@@ -76,11 +72,8 @@ extension LegacyPool {
   private static func readAdvertisements(
     _ mapping: inout LegacyMapping
   ) throws(LegacyProblem) -> [LegacyAdvertisement] {
-    if mapping.contains("advertisements") && mapping.contains("bgp-advertisements") {
-      throw mapping.problem(
-        .conflictingKeys, "advertisements",
-        "both 'bgp-advertisements' and its former name 'advertisements' are set: move all entries to 'bgp-advertisements'"
-      )
+    if let problem = mapping.conflict(of: "bgp-advertisements", withFormer: "advertisements") {
+      throw problem
     }
     var entries: [LegacyAdvertisement] = []
     for key in ["advertisements", "bgp-advertisements"] {
