@@ -26,7 +26,7 @@ enum ConfigMapOwner: Sendable, Hashable {
   /// - Parameters:
   ///   - object: The current ConfigMap.
   ///   - sources: The custom resources that may replace the ConfigMap's entries.
-  init(_ object: LiveObject?, sources: @autoclosure () -> ConfigurationSources) {
+  init(_ object: LiveObject?, sources: ConfigurationSources) {
     guard let object, !object.isRenderedConfigMap else {
       self = .ownedByOperator
       return
@@ -43,7 +43,7 @@ enum ConfigMapOwner: Sendable, Hashable {
       self = .ownedByUser
       return
     }
-    var sources = sources()
+    var sources = sources
     sources.legacy = ConfigMap(
       metadata: object.metadata, data: [LegacyDocument.dataKey: object.legacyText])
     var assembler = ConfigurationAssembler()
@@ -75,7 +75,7 @@ extension LiveObject {
   }
 
   var isRenderedConfigMap: Bool {
-    metadata.labels[LegacyConfigMap.renderedByLabel] == LegacyConfigMap.renderedByValue
+    metadata.labels[LegacyDocument.renderedByLabel] == LegacyDocument.renderedByOperator
   }
 
   /// Returns the merge patch that turns a rendered ConfigMap into a user's ConfigMap, or `nil` unless another client has
@@ -92,7 +92,7 @@ extension LiveObject {
     return [
       "metadata": [
         "resourceVersion": .string(metadata.resourceVersion ?? ""),
-        "labels": [LegacyConfigMap.renderedByLabel: .null, Inventory.label: .null],
+        "labels": [LegacyDocument.renderedByLabel: .null, Inventory.label: .null],
         "annotations": [AppliedAnnotations.hashAnnotation: .null],
         "ownerReferences": try JSONValue(encoding: otherOwners),
       ]

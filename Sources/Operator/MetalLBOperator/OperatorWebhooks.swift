@@ -105,11 +105,8 @@ package struct OperatorWebhooks: Sendable {
     let decision = admission.decisions.first { $0.pool.namespacedName == name }
     if let error = decision?.error { return .denied("\(error)") }
     // The controller's advisory webhook warns about likely mistakes, because it reads the whole configuration.
-    var warnings: [String] = []
-    if !isInOwnNamespace {
-      warnings.append(
-        "this AddressPool will be ignored: metadata.namespace must be \(environment.namespace)")
-    }
-    return .allowed(warnings: warnings)
+    let ignored =
+      "this AddressPool will be ignored: metadata.namespace must be \(environment.namespace)"
+    return .allowed(warnings: isInOwnNamespace ? [] : [ignored])
   }
 }

@@ -187,12 +187,10 @@ final class OwnedObjects: Sendable {
           key.resource, key.name.name, namespace: key.name.namespace,
           options: DeleteOptions(propagation: .background, uid: object.metadata.uid))
       }
-    } catch {
+      logger.info("deleted object", metadata: ["object": "\(key)"])
+    } catch let error as KubernetesError where error.isNotFound || error.isConflict {
       // The object is gone or was replaced. The informer will deliver the change.
-      if let error = error.asKubernetesError, error.isNotFound || error.isConflict { return }
-      throw error
     }
-    logger.info("deleted object", metadata: ["object": "\(key)"])
   }
 
   private func informer(of kind: ResourceKind) -> Informer<LiveObject>? {

@@ -47,10 +47,10 @@ extension Reconciliation {
       return nil
     }
     let minimum = environment.minimumNetworkOperatorVersion
-    switch NetworkOperator.frrK8sSupport(of: snapshot.networkOperator, minimumVersion: minimum) {
-    case .tooOld(let text), .unknown(let text):
+    if let text = NetworkOperator.frrK8sProblem(
+      of: snapshot.networkOperator, minimumVersion: minimum)
+    {
       return .init(reason: .waitingForNetworkOperator, message: text)
-    case .supported: break
     }
     guard let network = snapshot.network else {
       return .init(

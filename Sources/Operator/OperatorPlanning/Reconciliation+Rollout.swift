@@ -164,8 +164,8 @@ extension Reconciliation {
         try await apply(object)
       } catch {
         state.recordMissing(object)
-        let rejection = error as? KubernetesError
-        let isPermanent = error.asKubernetesError?.isTransient != true
+        let rejection = error.asKubernetesError
+        let isPermanent = rejection?.isTransient != true
         if rejection?.isNotFound == true, key.resource.group == Monitors.group {
           unknownKinds.insert(key.resource.kind)
         } else if let rejection, isPermanent, key.isBestEffort {

@@ -127,30 +127,23 @@ import Testing
     version: String, isCapable: Bool?
   ) throws {
     let minimum = try #require(SemanticVersion("4.17.0-0"))
-    switch NetworkOperator.frrK8sSupport(
+    let problem = NetworkOperator.frrK8sProblem(
       of: Self.clusterOperator(version: version), minimumVersion: minimum)
-    {
-    case .supported: #expect(isCapable == true)
-    case .tooOld(let text):
-      #expect(isCapable == false)
-      #expect(text.contains("4.17.0-0"))
-    case .unknown: #expect(isCapable == nil)
+    if isCapable == true {
+      #expect(problem == nil)
+    } else {
+      let expected = isCapable == false ? "requires version 4.17.0-0" : "reports an invalid version"
+      #expect(problem?.contains(expected) == true)
     }
   }
 
   @Test func `Support for frr-k8s is unknown if the network operator reports no version`() throws {
     let minimum = SemanticVersion("4.17.0-0")
     for object in [nil, JSONValue.object([:])] {
-      guard
-        case .unknown(let message) = NetworkOperator.frrK8sSupport(
-          of: object, minimumVersion: minimum)
-      else {
-        Issue.record("Expected an unknown capability.")
-        continue
-      }
-      #expect(message.contains("ClusterOperator network"))
+      let problem = NetworkOperator.frrK8sProblem(of: object, minimumVersion: minimum)
+      #expect(problem == "ClusterOperator network does not report a version")
     }
-    #expect(NetworkOperator.frrK8sSupport(of: nil, minimumVersion: nil) == .supported)
+    #expect(NetworkOperator.frrK8sProblem(of: nil, minimumVersion: nil) == nil)
   }
 
   @Test func `FRR is added to the network operator's existing providers`() {

@@ -33,8 +33,8 @@ package struct ExpectedInstallation: Sendable {
       OperatorDeployment.podLabels.allSatisfy({ template.metadata.labels[$0] == $1 }),
       let account = template.spec.serviceAccountName
     else { return nil }
-    let variables = (template.spec.containers ?? []).flatMap { $0.env ?? [] }
-    let isFromBundle = deployment.metadata.name == OperatorDeployment.bundleDeploymentName
+    variables = (template.spec.containers ?? []).flatMap { $0.env ?? [] }
+    isFromBundle = deployment.metadata.name == OperatorDeployment.bundleDeploymentName
 
     var omitted = [Namespace.resource, Secret.resource]
     if variables.contains(EnvVar(name: "DISABLE_NETWORK_POLICIES", value: "true")) {
@@ -57,8 +57,6 @@ package struct ExpectedInstallation: Sendable {
     objects = try definitions + installation.objects().filter { !omitted.contains($0.resource) }
     affixes = NameAffixes(account: account, original: ServiceAccountName.operator)
     self.namespace = namespace
-    self.variables = variables
-    self.isFromBundle = isFromBundle
   }
 
   package var kinds: Set<ResourceKind> { Set(objects.map(\.resource)) }

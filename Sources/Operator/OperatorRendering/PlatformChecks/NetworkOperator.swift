@@ -14,33 +14,26 @@ package enum NetworkOperator {
     isNamespaced: false)
   package static let networkName = "cluster"
 
-  package enum FRRK8sSupport: Sendable, Hashable {
-    case supported
-    /// The network operator is too old, so the cluster must be upgraded. The value is a user-facing message.
-    case tooOld(String)
-    case unknown(String)
-  }
-
+  /// Returns a user-facing message if the network operator is too old to deploy frr-k8s, or its version is unknown.
+  ///
   /// - Parameters:
   ///   - object: The ClusterOperator, or `nil` if it does not exist.
   ///   - minimumVersion: The oldest version that can deploy frr-k8s, or `nil` to accept any version.
-  package static func frrK8sSupport(
+  package static func frrK8sProblem(
     of object: JSONValue?, minimumVersion: SemanticVersion?
-  ) -> FRRK8sSupport {
-    guard let minimumVersion else { return .supported }
+  ) -> String? {
+    guard let minimumVersion else { return nil }
     let versions = object?[path: ["status", "versions"]]?.arrayValue ?? []
     guard let text = versions.first(where: { $0["name"] == "operator" })?["version"]?.stringValue
-    else { return .unknown("ClusterOperator \(clusterOperatorName) does not report a version") }
+    else { return "ClusterOperator \(clusterOperatorName) does not report a version" }
     guard let version = SemanticVersion(text) else {
-      return .unknown(
-        "ClusterOperator \(clusterOperatorName) reports an invalid version \"\(text)\"")
+      return "ClusterOperator \(clusterOperatorName) reports an invalid version \"\(text)\""
     }
-    guard version < minimumVersion else { return .supported }
-    return .tooOld(
-      """
+    guard version < minimumVersion else { return nil }
+    return """
       Cluster Network Operator \(version) cannot deploy frr-k8s, which requires version \
       \(minimumVersion) or later; upgrade the cluster, or choose a different spec.bgpBackend
-      """)
+      """
   }
 
   /// Returns the merge patch that enables FRR in the network operator, or `nil` if FRR is already enabled.

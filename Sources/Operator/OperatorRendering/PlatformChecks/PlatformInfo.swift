@@ -3,7 +3,8 @@ import KubernetesYAML
 package import MetalLBAPI
 
 /// The cluster information that determines the `PlatformSupported` condition. Objects are added one at a time and
-/// only the findings are kept, so memory use stays low in large clusters.
+/// only the findings are kept, so memory use stays low in large clusters. Of several matching objects, the name that
+/// sorts first is kept, so that the result does not depend on the order in which objects are read.
 package struct PlatformInfo: Sendable, Hashable {
   /// The Kubernetes version, or `nil` if it is unknown.
   package var version: KubernetesVersion?
@@ -11,8 +12,7 @@ package struct PlatformInfo: Sendable, Hashable {
   package var nodeCountsByProvider: [NodeProvider: Int] = [:]
   /// A K3s server node that runs ServiceLB.
   package var serviceLBNode: String?
-  /// A ServiceLB workload, such as `DaemonSet kube-system/svclb-web`. If there are several, the name that sorts first
-  /// is kept.
+  /// A ServiceLB workload, such as `DaemonSet kube-system/svclb-web`.
   package var serviceLBWorkload: String?
   /// A workload that runs keepalived, which fails over IP addresses with VRRP.
   package var ipFailoverWorkload: String?
@@ -44,7 +44,7 @@ package struct PlatformInfo: Sendable, Hashable {
     nodeCountsByProvider[NodeProvider(node), default: 0] += 1
     if node.metadata.annotations[Self.k3sArgumentsAnnotation] != nil { isK3s = true }
     if Self.runsServiceLB(node) {
-      serviceLBNode = Self.firstInSortOrder(serviceLBNode, node.metadata.name)
+      serviceLBNode = min(serviceLBNode ?? node.metadata.name, node.metadata.name)
     }
   }
 
@@ -63,12 +63,12 @@ package struct PlatformInfo: Sendable, Hashable {
     let name = "\(kind.kind) \(metadata.namespacedName)"
     let hasServiceLBLabel = metadata.labels["svccontroller.k3s.cattle.io/svcname"] != nil
     if hasServiceLBLabel, metadata.namespace == Self.serviceLBNamespace {
-      serviceLBWorkload = Self.firstInSortOrder(serviceLBWorkload, name)
+      serviceLBWorkload = min(serviceLBWorkload ?? name, name)
     }
     let template = workload[path: ["spec", "template"]]
     let containers = template?[path: ["spec", "containers"]]?.arrayValue ?? []
     if containers.contains(where: Self.runsKeepalived) {
-      ipFailoverWorkload = Self.firstInSortOrder(ipFailoverWorkload, name)
+      ipFailoverWorkload = min(ipFailoverWorkload ?? name, name)
     }
     let isOwn =
       metadata.namespacedName == NamespacedName(namespace: namespace, name: ComponentName.speaker)
@@ -131,10 +131,5 @@ package struct PlatformInfo: Sendable, Hashable {
     let path = reference.split(separator: "@", maxSplits: 1).first ?? ""
     let last = path.split(separator: "/").last ?? ""
     return String(last.split(separator: ":").first ?? "")
-  }
-
-  /// Returns the name that sorts first, so that the result does not depend on the order in which objects are read.
-  private static func firstInSortOrder(_ one: String?, _ other: String) -> String {
-    one.map { min($0, other) } ?? other
   }
 }

@@ -49,11 +49,17 @@ extension PlatformSupport {
     var platformInfo = platformInfo
     // Only layer 2 mode needs strict ARP.
     if extensions?.speakers == .disabled { platformInfo.isStrictARPMissing = false }
-    var findings =
-      Self.platformFindings(platformInfo, hasLoadBalancerClass: loadBalancerClass?.isEmpty == false)
-      + (rejections.isEmpty ? [] : [Self.priorityClassFinding(rejections)])
-      + Self.hostRulesFindings(failures: hostRulesFailures, extensions: extensions)
-      + (contestedServices.isEmpty ? [] : [Self.statusConflictFinding(contestedServices)])
+    var findings = Self.platformFindings(
+      platformInfo, hasLoadBalancerClass: loadBalancerClass?.isEmpty == false)
+    if !rejections.isEmpty { findings.append(Self.priorityClassFinding(rejections)) }
+    if extensions?.icmpReplies == .enabled, !hostRulesFailures.isEmpty {
+      findings.append(Self.hostRulesFinding(hostRulesFailures))
+    }
+    if !contestedServices.isEmpty {
+      let text = ConfigurationState.ContestedService.message(
+        for: contestedServices, namesServices: false)
+      findings.append(Finding(status: .unsupported, reason: .statusOverwritten, message: text))
+    }
     if let netAdminRejection {
       findings.append(Self.netAdminFinding(netAdminRejection, extensions: extensions))
     }
@@ -99,24 +105,13 @@ extension PlatformSupport {
         """)
   }
 
-  private static func hostRulesFindings(
-    failures hostRulesFailures: [String], extensions: MetalLB.Extensions?
-  ) -> [Finding] {
-    guard extensions?.icmpReplies == .enabled, !hostRulesFailures.isEmpty else { return [] }
+  private static func hostRulesFinding(_ failures: [String]) -> Finding {
     let message = """
       spec.extensions.icmpReplies is Enabled but inactive on some nodes, so addresses on those \
       nodes neither respond to ping nor reject connections to closed ports: \
-      \(hostRulesFailures.joined(separator: "; "))
+      \(failures.joined(separator: "; "))
       """
-    return [Finding(status: .supported, reason: .hostRulesOff, message: message)]
-  }
-
-  private static func statusConflictFinding(_ conflicts: [ConfigurationState.ContestedService])
-    -> Finding
-  {
-    Finding(
-      status: .unsupported, reason: .statusOverwritten,
-      message: ConfigurationState.ContestedService.message(for: conflicts, namesServices: false))
+    return Finding(status: .supported, reason: .hostRulesOff, message: message)
   }
 
   /// Returns the findings that do not depend on a running installation.

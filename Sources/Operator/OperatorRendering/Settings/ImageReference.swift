@@ -32,12 +32,8 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
     let digest = rest[rest.index(after: at)...]
     rest = rest[..<at]
     let parts = digest.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-    let isHexadecimal =
-      parts.last?.utf8.allSatisfy {
-        UInt8(ascii: "0")...UInt8(ascii: "9") ~= $0 || UInt8(ascii: "a")...UInt8(ascii: "f") ~= $0
-      } ?? false
-    guard parts.count == 2, let algorithm = parts.first, !algorithm.isEmpty, isHexadecimal,
-      parts[1].utf8.count >= 32
+    guard parts.count == 2, !parts[0].isEmpty, parts[1].utf8.count >= 32,
+      parts[1].utf8.allSatisfy({ "0123456789abcdef".utf8.contains($0) })
     else { throw .malformedDigest(String(digest)) }
     return String(digest)
   }

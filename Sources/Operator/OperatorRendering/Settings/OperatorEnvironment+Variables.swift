@@ -1,5 +1,7 @@
 import MetalLBAPI
 
+private typealias Problem = OperatorEnvironmentError.Problem
+
 extension OperatorEnvironment {
   /// Reads the environment of the operator's container. Obsolete variables of upstream's manifests are ignored.
   package init(variables: [String: String]) throws(OperatorEnvironmentError) {
@@ -18,9 +20,11 @@ extension OperatorEnvironment {
     let tls = reader.tlsOptions()
     let apiServerPort = reader.port("KUBERNETES_API_PORT")
     let servicePort = reader.port("KUBERNETES_SERVICE_PORT")
-    let minimumVersion = reader.semanticVersion("CNO_MIN_FRRK8S_VERSION")
-    let areUpstreamImages = reader.boolean("UPSTREAM_IMAGES") ?? false
-    let architectures = reader.architectures("IMAGE_ARCHITECTURES")
+    let minimumVersion = reader.parse(
+      "CNO_MIN_FRRK8S_VERSION", or: Problem.invalidVersion, SemanticVersion.init)
+    let areUpstreamImages = reader.parse("UPSTREAM_IMAGES", or: Problem.invalidBoolean) { Bool($0) }
+    let architectures = reader.parse(
+      "IMAGE_ARCHITECTURES", or: Problem.invalidArchitectures, Architecture.parse(list:))
     guard let controller, let speaker, reader.problems.isEmpty else {
       throw OperatorEnvironmentError(problems: reader.problems)
     }
@@ -28,8 +32,8 @@ extension OperatorEnvironment {
       namespace: namespace,
       images: Images(controller: controller, speaker: speaker, frr: frr, frrK8s: frrK8s),
       ports: ports)
-    images.areUpstreamImages = areUpstreamImages
-    images.architectures = architectures
+    images.areUpstreamImages = areUpstreamImages ?? false
+    images.architectures = architectures ?? []
     self.monitors = monitors
     serviceMonitorsAreOptional = reader.serviceMonitorsAreOptional
     createsPrometheusRules = reader.isEnabled("DEPLOY_PROMETHEUSRULES")
@@ -52,8 +56,6 @@ extension OperatorEnvironment {
 
 /// Reads environment variables and collects errors. An empty value is treated as unset.
 private struct VariableReader {
-  typealias Problem = OperatorEnvironmentError.Problem
-
   let variables: [String: String]
   var problems: [Problem] = []
 
@@ -65,11 +67,13 @@ private struct VariableReader {
   /// Returns whether a flag is enabled. As in upstream, only the value `true` enables it.
   func isEnabled(_ name: String) -> Bool { variables[name] == "true" }
 
-  /// Parses a Boolean variable, or returns `nil` if it is not set.
-  mutating func boolean(_ name: String) -> Bool? {
+  /// Parses a variable. Returns `nil` if it is not set, or if `parser` rejects it, which is recorded as `problem`.
+  mutating func parse<Value>(
+    _ name: String, or problem: (String, String) -> Problem, _ parser: (String) -> Value?
+  ) -> Value? {
     guard let text = value(name) else { return nil }
-    if let choice = Bool(text) { return choice }
-    problems.append(.invalidBoolean(name: name, value: text))
+    if let parsed = parser(text) { return parsed }
+    problems.append(problem(name, text))
     return nil
   }
 
@@ -92,18 +96,8 @@ private struct VariableReader {
     }
   }
 
-  mutating func architectures(_ name: String) -> [Architecture] {
-    guard let text = value(name) else { return [] }
-    if let architectures = Architecture.parse(list: text) { return architectures }
-    problems.append(.invalidArchitectures(name: name, value: text))
-    return []
-  }
-
   mutating func port(_ name: String) -> Int? {
-    guard let text = value(name) else { return nil }
-    if let port = Int(text), 1...65535 ~= port { return port }
-    problems.append(.invalidPort(name: name, value: text))
-    return nil
+    parse(name, or: Problem.invalidPort) { Int($0).flatMap { 1...65535 ~= $0 ? $0 : nil } }
   }
 
   mutating func ports() -> OperatorEnvironment.Ports {
@@ -162,12 +156,11 @@ private struct VariableReader {
 
   /// Reads a regular expression. A syntax error would make Prometheus reject all of the rules.
   mutating func pattern(_ name: String) -> String? {
-    guard let text = value(name) else { return nil }
-    // RE2 has no lookaround, atomic groups, backreferences or possessive quantifiers.
-    let hasUnsupportedSyntax = text.contains(/`|\(\?<?[=!>]|\\[1-9]|[*+?]\+/)
-    if !hasUnsupportedSyntax, (try? Regex(text)) != nil { return text }
-    problems.append(.invalidPattern(name: name, value: text))
-    return nil
+    parse(name, or: Problem.invalidPattern) { text -> String? in
+      // RE2 has no lookaround, atomic groups, backreferences or possessive quantifiers.
+      let hasUnsupportedSyntax = text.contains(/`|\(\?<?[=!>]|\\[1-9]|[*+?]\+/)
+      return !hasUnsupportedSyntax && (try? Regex(text)) != nil ? text : nil
+    }
   }
 
   mutating func tlsOptions() -> OperatorEnvironment.TLSOptions {
@@ -190,12 +183,5 @@ private struct VariableReader {
       problems.append(.invalidCurveList(options.curvePreferences))
     }
     return options
-  }
-
-  mutating func semanticVersion(_ name: String) -> SemanticVersion? {
-    guard let text = value(name) else { return nil }
-    if let version = SemanticVersion(text) { return version }
-    problems.append(.invalidVersion(name: name, value: text))
-    return nil
   }
 }

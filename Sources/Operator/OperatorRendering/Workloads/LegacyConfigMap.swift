@@ -4,10 +4,6 @@ import KubernetesAPI
 
 /// The `config` ConfigMap, which passes the AddressPools to the controller and the speakers.
 package enum LegacyConfigMap {
-  /// The label on a ConfigMap that the operator renders. A ConfigMap without it belongs to a user.
-  package static let renderedByLabel = LegacyDocument.renderedByLabel
-  package static let renderedByValue = LegacyDocument.renderedByOperator
-
   /// The annotation that lets the operator adopt a user's ConfigMap. Its value must be `true`.
   package static let adoptAnnotation = "metallb.io/adopt"
 
@@ -19,10 +15,11 @@ package enum LegacyConfigMap {
     let configMap = ConfigMap(
       metadata: ObjectMeta(
         name: LegacyDocument.configMapName, namespace: namespace,
-        labels: [renderedByLabel: renderedByValue, Inventory.label: namespace],
-        ownerReferences: [
-          metalLB.ownerReference(controller: true, blockOwnerDeletion: true)
-        ]),
+        labels: [
+          LegacyDocument.renderedByLabel: LegacyDocument.renderedByOperator,
+          Inventory.label: namespace,
+        ],
+        ownerReferences: [metalLB.ownerReference(controller: true, blockOwnerDeletion: true)]),
       data: [LegacyDocument.dataKey: try document.yamlText()])
     return try RenderedObject(configMap)
   }

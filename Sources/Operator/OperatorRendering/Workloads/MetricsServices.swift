@@ -12,10 +12,8 @@ enum MetricsServices {
   }
 
   private static func service(_ target: MetricsTarget, _ input: RenderingInput) -> Service {
-    var annotations = [
-      "prometheus.io/scrape": "true", "prometheus.io/scheme": "https",
-    ]
-    if target == .frrK8s { annotations["prometheus.io/scheme"] = nil }
+    var annotations = ["prometheus.io/scrape": "true"]
+    if target != .frrK8s { annotations["prometheus.io/scheme"] = "https" }
     if target.hasIssuedCertificate(input) {
       annotations[OpenShiftAnnotation.servingCertificate] = target.certificateSecretName
     }

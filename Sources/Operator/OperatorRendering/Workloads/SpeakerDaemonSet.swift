@@ -103,8 +103,7 @@ enum SpeakerDaemonSet {
       EnvVar(name: "METALLB_ML_LABELS", value: "app=metallb,component=speaker"),
       EnvVar(name: "METALLB_ML_BIND_PORT", value: String(input.environment.ports.memberlist)),
       EnvVar(name: "METALLB_ML_SECRET_KEY_PATH", value: MountPath.memberlistSecret),
-    ] + input.backendVariables + bgpVariables(input)
-      + featureVariables(input) + returnPathVariables(input)
+    ] + input.backendVariables + featureVariables(input) + returnPathVariables(input)
       + (input.runsFRRInSpeaker ? frrVariables : [])
       + (input.usesFastNodeFailure ? [NodeFailure.environmentVariable] : [])
       + [EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name")]
@@ -119,7 +118,7 @@ enum SpeakerDaemonSet {
       input.spec.extensions?.requiresNftables == true
       || input.hasOptionalNetAdmin && input.netAdminRejection == nil
     return (hasNetAdmin ? ["NET_ADMIN"] : []) + (isNative ? ["NET_BIND_SERVICE"] : [])
-      + ["NET_RAW"] + (isNative && usesRealTimeBFD(input) ? ["SYS_NICE"] : [])
+      + ["NET_RAW"] + (usesRealTimeBFD(input) ? ["SYS_NICE"] : [])
   }
 
   /// Returns an environment variable for each optional feature that differs from its default.
@@ -130,6 +129,7 @@ enum SpeakerDaemonSet {
     let drainOn = (failover?.drainOn ?? []).sorted().joined(separator: ",")
     let (enabled, disabled) = (FeatureState.enabled.rawValue, FeatureState.disabled.rawValue)
     let features: [(name: String, value: String, isSet: Bool)] = [
+      ("METALLB_BFD_SCHEDULING", MetalLB.BFDScheduling.realtime.rawValue, usesRealTimeBFD(input)),
       (ExtensionVariable.detection, detection.rawValue, detection != .standard),
       (ExtensionVariable.serviceProbes, disabled, failover?.serviceProbes == .disabled),
       (ExtensionVariable.connectionHandover, disabled, failover?.connections == .reset),
@@ -151,19 +151,7 @@ enum SpeakerDaemonSet {
   }
 
   private static func usesRealTimeBFD(_ input: RenderingInput) -> Bool {
-    input.spec.extensions?.bfdScheduling == .realtime
-  }
-
-  /// Returns the environment variables for the native BGP backend's non-default settings.
-  private static func bgpVariables(_ input: RenderingInput) -> [EnvVar] {
-    guard input.backend == .native else { return [] }
-    var variables: [EnvVar] = []
-    if usesRealTimeBFD(input) {
-      variables.append(
-        EnvVar(name: "METALLB_BFD_SCHEDULING", value: MetalLB.BFDScheduling.realtime.rawValue)
-      )
-    }
-    return variables
+    input.backend == .native && input.spec.extensions?.bfdScheduling == .realtime
   }
 
   private static func volumes(_ input: RenderingInput) -> [Volume] {

@@ -25,14 +25,18 @@ package enum Workloads {
       objects.append(try RenderedObject(NetworkPolicies.controllerPolicy(input)))
     }
     objects += try NodeFailure.render(input) + WriteRestrictions.render(input)
-    objects += try secrets(input).map { try RenderedObject($0) }
+    if let token = Monitors.metricsTokenSecret(input) { objects.append(try RenderedObject(token)) }
+    if input.backend == .frrK8s, let secret = StatusCleaner.secret(input) {
+      objects.append(try RenderedObject(secret))
+    }
     if input.runsSpeakers {
       objects.append(try RenderedObject(ExcludedInterfaces.configMap(input)))
     }
     if input.runsFRRInSpeaker || input.backend == .frrK8s {
       objects.append(try RenderedObject(FRRStartup.configMap(input)))
     }
-    objects += try services(input).map { try RenderedObject($0) }
+    if input.backend == .frrK8s { objects.append(try RenderedObject(StatusCleaner.service(input))) }
+    objects += try MetricsServices.render(input).map { try RenderedObject($0) }
     if input.backend == .frrK8s {
       objects.append(try paced(FRRK8sDaemonSet.render(input), input))
       objects.append(try RenderedObject(StatusCleaner.deployment(input)))
@@ -45,15 +49,12 @@ package enum Workloads {
     objects += Monitors.render(input)
     if input.backend == .frrK8s { objects.append(FRRK8sWebhook.render(input)) }
 
-    let owner = input.metalLB.ownerReference(controller: true, blockOwnerDeletion: true)
+    let metalLB = input.metalLB.ownerReference(controller: true, blockOwnerDeletion: true)
     return try objects.map { object in
       var object = object
       object.setLabel(Inventory.label, input.namespace)
-      if object.resource.isNamespaced {
-        try object.setOwner(owner)
-      } else if let owner = input.clusterScopedOwner {
-        try object.setOwner(owner)
-      }
+      let owner = object.resource.isNamespaced ? metalLB : input.clusterScopedOwner
+      if let owner { try object.setOwner(owner) }
       return object
     }
   }
@@ -66,15 +67,5 @@ package enum Workloads {
     var value = try RenderedObject(daemonSet).value
     if input.backend.usesFRRConfigurations { value[path: ["spec", "minReadySeconds"]] = 15 }
     return RenderedObject(resource: DaemonSet.resource, value: value)
-  }
-
-  private static func secrets(_ input: RenderingInput) -> [Secret] {
-    let webhook = input.backend == .frrK8s ? StatusCleaner.secret(input) : nil
-    return [Monitors.metricsTokenSecret(input), webhook].compactMap(\.self)
-  }
-
-  private static func services(_ input: RenderingInput) -> [Service] {
-    (input.backend == .frrK8s ? [StatusCleaner.service(input)] : [])
-      + MetricsServices.render(input)
   }
 }
