@@ -1,5 +1,5 @@
 """Measures what clients lose when a node crashes or shuts down, or when an ingress controller is updated, and what a replaced
-speaker writes to etcd.
+or idle speaker costs.
 
 Each implementation runs on its own lab, with its default settings and the default timers of Kubernetes. Run it as root and on an idle
 machine, with hack/bench recovery. Set METALLB_UPSTREAM to add upstream.
@@ -13,7 +13,7 @@ import socket
 import time
 from collections.abc import Iterator
 
-from comparison import OURS, THEIRS, Comparison, UpstreamChart, publish
+from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock, publish
 from harness import BINARIES, ROOT, UPSTREAM, faults, reports
 from harness.api import condition, metallb_object, new_object
 from harness.commands import run
@@ -40,6 +40,16 @@ def replacements(installation: Installation) -> Rows:
     api.delete("L2Advertisement", "bgp")
     for index in range(count):
         api.delete("Service", f"web-{index}")
+
+
+def idle_periods(lab: Lab) -> Rows:
+    """Unlike in rest.py, the nodes run kube-proxy, so connection handover is active."""
+    speakers = lab.node_processes("speaker")
+    time.sleep(60)  # Handover's probes become rare.
+    for _ in range(options.rounds):
+        before = sum(map(cpu_clock, speakers))
+        time.sleep(30)
+        yield "A speaker is idle for 30 seconds: CPU time (ms)", 1000 * (sum(map(cpu_clock, speakers)) - before) / len(speakers)
 
 
 def deploy_traefik(installation: Installation) -> None:
@@ -181,11 +191,12 @@ def large_bypasses(installation: Installation) -> Rows:
 
 def measure(name: str) -> Rows:
     parts = options.parts
-    if {"replacement", "update", "crash", "shutdown"} & set(parts):
+    if set(parts) - {"bypass"}:
         with Lab() as lab, lab.as_client():
             installation = UpstreamChart(lab, uses_frr_k8s=False) if name == THEIRS else Installation(lab)
             yield from replacements(installation) if "replacement" in parts else ()
             address = installation.serve(holdTime=None, extensions=None).address
+            yield from idle_periods(lab) if "rest" in parts else ()
             yield from rolling_updates(installation) if "update" in parts else ()
             yield from crashes(lab, address) if "crash" in parts else ()
             yield from shutdowns(lab, address) if "shutdown" in parts else ()
@@ -196,7 +207,7 @@ def measure(name: str) -> Rows:
             yield from large_bypasses(installation)
 
 
-PARTS = ["replacement", "update", "crash", "shutdown", "bypass"]
+PARTS = ["replacement", "rest", "update", "crash", "shutdown", "bypass"]
 parser = argparse.ArgumentParser(prog="hack/bench recovery", description=__doc__)
 parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS, help="the parts to run (default: all)")
 parser.add_argument("--rounds", type=int, default=3, help="the number of rounds (default: %(default)s)")
