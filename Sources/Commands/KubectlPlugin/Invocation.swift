@@ -158,6 +158,10 @@ struct Invocation {
       options.append((name, attachedValue))
     } else if let next = rest.first, !next.hasPrefix("--") {
       options.append((name, rest.removeFirst()))
+      // As in `kubectl delete $(kubectl get -o name)`, each name can be a word of its own.
+      while name == "--delete", rest.first?.hasPrefix("-") == false {
+        options.append((name, rest.removeFirst()))
+      }
     } else {
       // Unlike kubectl, never consume a long option. An empty shell variable must not disable `--dry-run`.
       incompleteOption = option

@@ -266,8 +266,9 @@ def test_plan_accepts_flow_style_only_if_kubectl_does(separator, status):
     ],
 )
 def test_plan_accepts_the_names_that_kubectl_prints(selection, status, text):
-    result = attempt(f'metallb plan --delete "$(kubectl get -n {NAMESPACE} {selection} -o name)" 2>&1')
-    assert result.returncode == status and text in result.stdout, result.stdout
+    for quote in '"', "":
+        result = attempt(f"metallb plan --delete {quote}$(kubectl get -n {NAMESPACE} {selection} -o name){quote} 2>&1")
+        assert result.returncode == status and text in result.stdout, result.stdout
 
 
 def test_plan_reads_all_objects_that_jq_prints():
