@@ -266,7 +266,10 @@ class Cluster:
 
     @contextlib.contextmanager
     def new_speaker(self, node):
+        """Takes a fixed time, because a fault that came before lasts until this one ends."""
+        start = time.monotonic()
         self.installation.replace_speakers(node)
+        time.sleep(max(0, start + 15 - time.monotonic()))
         yield
 
     def balanced(self, node):
