@@ -8,17 +8,18 @@ package struct UsableEndpoints: Sendable, Hashable {
     fileprivate struct Endpoint: Hashable {
       var nodeName: String?
       var isReady: Bool
+      /// Nil for a domain name.
+      var family: AddressFamily?
     }
 
-    fileprivate let addressType: String
     fileprivate let firstAddress: String?
     fileprivate let usableEndpoints: [Endpoint]
 
     package init(_ slice: EndpointSlice) {
-      addressType = slice.addressType
+      let family = AddressFamily.allCases.first { $0.description == slice.addressType }
       firstAddress = slice.endpoints?.first?.addresses.min()
       usableEndpoints = (slice.endpoints ?? []).filter(\.isUsable).map {
-        Endpoint(nodeName: $0.nodeName, isReady: $0.conditions?.ready ?? true)
+        Endpoint(nodeName: $0.nodeName, isReady: $0.conditions?.ready ?? true, family: family)
       }
     }
   }
@@ -46,7 +47,7 @@ package struct UsableEndpoints: Sendable, Hashable {
   package init(merging slices: [Slice]) {
     hasAny = false
     // A dual-stack Pod is in one slice of each family.
-    var families: [String: [String: Int]] = [:]
+    var families: [AddressFamily?: [String: Int]] = [:]
     var readyNodes: Set<String> = []
     var addresses: [String] = []
     var hasExternalEndpoint = false
@@ -58,7 +59,7 @@ package struct UsableEndpoints: Sendable, Hashable {
           hasExternalEndpoint = true
           continue
         }
-        families[slice.addressType, default: [:]][node, default: 0] += 1
+        families[endpoint.family, default: [:]][node, default: 0] += 1
         if endpoint.isReady { readyNodes.insert(node) }
       }
     }

@@ -1,5 +1,5 @@
 package import KubernetesAPI
-package import NetworkAddresses
+import NetworkAddresses
 
 /// A port of a Service or an EndpointSlice. The name links the two.
 package struct NamedPort: Hashable, Sendable {
@@ -36,7 +36,7 @@ package struct BackendSlice: Hashable, Sendable {
       let isReady = conditions?.ready ?? true
       guard isReady || conditions?.serving != false && conditions?.terminating == true,
         let address = endpoint.addresses.first.flatMap({ IPAddress($0) }),
-        slice.addressType == (address.family == .ipv4 ? "IPv4" : "IPv6")
+        slice.addressType == address.family.description
       else { return nil }
       return Endpoint(address: address, node: endpoint.nodeName, isReady: isReady)
     }
