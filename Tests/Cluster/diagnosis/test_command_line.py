@@ -117,13 +117,13 @@ def test_speakers_identify_themselves_whatever_their_image_is_called(api, upstre
 
 
 def test_every_fix_repairs_its_problem_when_pasted(api, cluster, upstream_speaker):
-    def repair(reason, command="explain shop/web", subject=""):
+    def repair(reason, command="explain shop/web", subject="", advice=lambda finding: finding["fixes"][0]):
         def findings():
             report = json.loads(metallb(f"{command} --no-probe -o json").stdout)
             failures = [entry for entry in report.get("checks") or report["problems"] if entry["state"] == "failed"]
             return [entry for entry in failures if entry["reason"] == reason and subject in entry["message"]]
 
-        run(findings()[0]["fixes"][0])
+        run(advice(findings()[0]))
         assert findings() == []
 
     cluster.create_endpoint("web", "10.0.0.1", ports=UDP, namespace="shop")
@@ -148,7 +148,8 @@ def test_every_fix_repairs_its_problem_when_pasted(api, cluster, upstream_speake
     api.patch("Deployment", operator, NAMESPACE, metadata={"labels": {"control-plane": "controller-manager"}})
     repair("ComponentNotReady", "status", "scaled")
     api.patch("Deployment", operator, NAMESPACE, status={"replicas": 1, "readyReplicas": 1})
-    repair("ComponentNotReady", "status", "waiting")
+    # Without Helm, nothing records the deleted resource's settings, so a resource with the defaults is only a next step.
+    repair("ComponentNotReady", "status", "waiting", advice=lambda finding: finding["nextSteps"][0]["command"])
 
 
 def test_suggested_commands_use_the_name_under_which_the_tool_was_started(tmp_path):
