@@ -12,7 +12,7 @@ import pytest
 
 from harness.commands import attempt, network_namespace, run
 from harness.faults import changed, ip_entry, sysctl
-from harness.installation import Installation
+from harness.installation import WITHOUT_HANDOVER, Installation
 from harness.network import bring_up
 from harness.traffic import Streams, connect, fetch, wait_until_serving
 from harness.waiting import wait_until
@@ -194,7 +194,11 @@ def test_address_without_pods_ignores_ping_and_refuses_connections(lab, address)
     wait_until_serving([address])
 
 
-def test_disabling_removes_the_rules(lab, installation, address):
+@pytest.mark.parametrize("extensions", [{}, WITHOUT_HANDOVER], ids=["default", "without_handover"])
+def test_disabling_removes_the_rules(lab, installation, address, extensions, request):
+    """Without handover, the new speakers lack NET_ADMIN, so only the old ones can remove the rules."""
+    request.addfinalizer(lambda: installation.set_extensions(failover=None))
+    installation.set_extensions(**extensions)
     assert all(has_table(lab, node) for node in lab.nodes)
     lab.api.patch("MetalLB", "metallb", spec={"extensions": {"icmpReplies": None}})
     wait_until(lambda: not any(has_table(lab, node) for node in lab.nodes), "no node has the table", interval=0.5)

@@ -6,7 +6,7 @@ import pytest
 
 from harness.commands import attempt, network_namespace, run
 from harness.faults import excluded, ip_entry, link_down, sysctl
-from harness.installation import Installation
+from harness.installation import WITHOUT_HANDOVER, Installation
 from harness.traffic import Streams, connect, fetch, wait_until_serving
 from harness.waiting import wait_until
 
@@ -134,7 +134,7 @@ def test_paths_need_no_other_feature_and_are_removed_when_disabled_or_uninstalle
     installation.set_extensions(returnPaths={"mode": "Disabled"})
     wait_until(lambda: not return_paths(lab), "disabling removes the paths", 60)
     lab.api.wait_for_event("NoReturnPath", "no effect while return paths are disabled")
-    installation.set_extensions(returnPaths={"mode": "Enabled"}, icmpReplies=None, failover=None)
+    installation.set_extensions(returnPaths={"mode": "Enabled"}, icmpReplies=None, **WITHOUT_HANDOVER)
     wait_for_replies(lab)
     lab.api.delete("MetalLB", "metallb")
     wait_until(lambda: not return_paths(lab), "uninstalling removes the paths")
