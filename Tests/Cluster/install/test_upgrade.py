@@ -1,10 +1,13 @@
 """Upgrades an older installation to this version, and rolls it back."""
 
+import re
+
 import pytest
 
 from harness import NAMESPACE, PREVIOUS_BINARY
-from harness.commands import run
+from harness.commands import Background, run
 from harness.installation import Installation, operator_manifest
+from harness.lab import node_of
 from harness.releases import VERSION
 from harness.traffic import Requests, Streams, fetch
 
@@ -33,12 +36,20 @@ def test_a_service_keeps_its_address_and_connections_in_an_upgrade_and_a_rollbac
     older = run(print_manifest)
     installation = Installation(lab, manifest=older)
     address = installation.serve_samples()
+    owner = lab.wait_for_default_owner(address)
     for change, apply, manifest in ("upgrade", upgrade, operator_manifest()), ("rollback", Installation.upgrade, older):
-        with Streams([address]) as streams, Requests([address], connect_timeout=3, timeout=30) as requests:
+        with (
+            Background(["ip", "monitor", "neigh"]) as neighbors,
+            Streams([address]) as streams,
+            Requests([address], connect_timeout=3, timeout=30) as requests,
+        ):
             apply(installation, manifest)
             assert lab.api.wait_for_addresses("web") == [address], change
             assert fetch(address, connect_timeout=5, as_new_client=True), change
             assert not streams.broken(), change
+            # With connection handover, the streams would also survive a move.
+            macs = re.findall(rf"(?m)^{re.escape(address)} .*lladdr (\S+)", neighbors.output)
+            assert set(map(node_of, macs)) == {owner}, change
         assert not requests.failures(), change
     # The next test has to remove the objects of both versions.
     lab.installed_manifest = f"{older}\n---\n{operator_manifest()}"

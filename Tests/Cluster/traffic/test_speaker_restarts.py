@@ -18,7 +18,14 @@ pytestmark = pytest.mark.release
 without_handover = pytest.mark.extensions(**WITHOUT_HANDOVER)
 
 
-@pytest.mark.parametrize("policy", [pytest.param("Cluster", marks=[pytest.mark.ci, without_handover]), "Local"])
+@pytest.mark.parametrize(
+    "policy",
+    [
+        pytest.param("Cluster", marks=[pytest.mark.ci, without_handover]),
+        pytest.param("Local", marks=without_handover),
+        pytest.param("Local", id="Local-with-handover"),
+    ],
+)
 def test_a_rollout_and_a_crash_of_each_speaker_lose_nothing(lab, installation, services):
     with Streams(services.addresses) as streams, Requests(services.addresses, connect_timeout=5) as requests:
         installation.roll_speakers()
