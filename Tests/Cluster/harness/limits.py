@@ -58,7 +58,7 @@ class SmallNode(contextlib.ExitStack):
         self._groups = [self._create(_CGROUPS / name / directory.name, settings) for name, settings in groups.items()]
         join = "".join(f"echo $$ >/proc/{os.getpid()}/root{group}/cgroup.procs; " for group in self._groups)
         self.wrapper = ["sh", "-ec", join + 'exec "$@"', "sh", "prlimit", f"--memlock={locked_bytes}"]
-        self.wrapper += ["setpriv", "--bounding-set=-all,+net_raw"]
+        self.wrapper += ["setpriv", "--bounding-set=-all,+net_admin,+net_raw"]
 
     def _create(self, group, settings):
         group.mkdir()
