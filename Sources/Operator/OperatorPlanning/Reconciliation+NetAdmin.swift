@@ -19,9 +19,16 @@ extension Reconciliation {
     // OpenShift admits the capability only if the SCC allows it. A failure is reported when all objects are applied.
     if let scc = rendered.first(where: { ObjectKey($0) == sccKey }) { try? await apply(scc) }
 
-    guard let error = try await rejection(of: desired, replacing: live) else { return nil }
+    let error = try await rejection(of: desired, replacing: live)
+    let admittedSince = exchange(&history.netAdminAdmittedSince, with: nil) ?? snapshot.now
     // Keep the first message, because a message that differs for each request would cause endless writes.
-    if let recorded = live?.netAdminRejection { return recorded }
+    if let recorded = live?.netAdminRejection {
+      guard error == nil else { return recorded }
+      history.netAdminAdmittedSince = admittedSince
+      // A policy webhook that fails open admits everything while it is down.
+      return snapshot.now - admittedSince < pollInterval * 30 ? recorded : nil
+    }
+    guard let error else { return nil }
     var reduced = input
     reduced.netAdminRejection = error.message
     if !error.isTransient, let fallback = speakers(in: try Workloads.render(reduced)),
@@ -32,8 +39,12 @@ extension Reconciliation {
       if !repeated.isTransient { return repeated.message }
     }
     // It is unclear whether the capability is the cause. Do not risk the speakers that run without it. New speakers get
-    // it now, so that they need no restart later.
-    guard let live, live.createdCount > 0 else { return nil }
+    // it now, so that they need no restart later, unless none of their Pods gets created.
+    guard let live else { return nil }
+    guard live.createdCount > 0 else {
+      let age = live.metadata.creationTimestamp.map(snapshot.wallClock.duration(since:)) ?? .zero
+      return !live.hasAllPods && age >= .seconds(30) ? error.message : nil
+    }
     let capabilities = live.template?.spec.container(of: .speaker)?.securityContext?.capabilities
     return capabilities?.add?.contains("NET_ADMIN") == true ? nil : error.message
   }

@@ -35,6 +35,7 @@ def remove_policy():
     run("kubectl delete --ignore-not-found -f -", input=POLICY)
 
 
+@pytest.mark.timeout(900)
 def test_speakers_serve_without_the_capability_and_get_it_once_it_is_allowed(lab, request):
     def platform_reason():
         return condition(lab.api.get("MetalLB", "metallb"), "PlatformSupported")["reason"]
@@ -61,7 +62,7 @@ def test_speakers_serve_without_the_capability_and_get_it_once_it_is_allowed(lab
 
     with Streams([address]) as streams:
         remove_policy()
-        wait_until(lambda: have_capability() == {True}, "the speakers have the capability", 180)
+        wait_until(lambda: have_capability() == {True}, "the speakers have the capability", 480)
         installation.wait_until_available()
         assert not streams.broken()
     assert platform_reason() != "NetAdminRejected"

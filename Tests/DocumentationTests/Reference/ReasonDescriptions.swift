@@ -472,7 +472,7 @@ enum ReasonDescriptions {
     case .netAdminRejected:
       (
         .platformSupported,
-        "Admission rejects the `NET_ADMIN` capability, so the speakers run without it, as with `connections: Reset`. The operator adds the capability within a minute of it being allowed."
+        "Admission rejects the `NET_ADMIN` capability, so the speakers run without it, as with `connections: Reset`. The operator adds the capability once it has been allowed for five minutes."
       )
     case .lowMemoryLimit:
       (

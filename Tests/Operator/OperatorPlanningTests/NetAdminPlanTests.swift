@@ -53,6 +53,7 @@ import Testing
 
     (fixture.podRejection, fixture.objectRejection) = ({ _ in nil }, { _ in nil })
     try await fixture.reconcile(after: delay)
+    try await fixture.reconcile(after: .seconds(300))
     #expect(hasNetAdmin && self.platform?.metalLBReason == .supported)
     try await fixture.reportReady()
     #expect(try await fixture.reconcile().requeueDelay == nil && fixture.reads.isEmpty)
@@ -98,6 +99,43 @@ import Testing
     }
     try await fixture.update(["logLevel": "debug", "extensions": [:]])
     #expect(hasNetAdmin == hadNetAdmin)
+  }
+
+  @Test func `Short outages of a policy webhook that fails open start no rollout`() async throws {
+    rejectNetAdmin()
+    try await fixture.install()
+    for _ in 1...3 {
+      fixture.podRejection = { _ in nil }
+      for _ in 1...4 {
+        try await fixture.reconcile(after: .seconds(60))
+        #expect(!hasNetAdmin)
+      }
+      rejectNetAdmin()
+      try await fixture.reconcile(after: .seconds(60))
+    }
+  }
+
+  @Test func `Speakers that never start lose the capability even if no dry run succeeds`()
+    async throws
+  {
+    fixture.podRejection = { _ in "only controllers may create Pods" }
+    try await fixture.update([:])
+    try fixture.setStatus(
+      of: "speaker", ["currentNumberScheduled": 0, "numberReady": 0, "updatedNumberScheduled": 0])
+    let key = try #require(fixture.workloads.first { $0.name.name == "speaker" })
+    try fixture.set(
+      ["metadata", "creationTimestamp"], of: key, to: JSONValue(encoding: Timestamp(seconds: 1000)))
+    try await fixture.reconcile(after: .seconds(10))
+    #expect(hasNetAdmin)
+    try await fixture.reconcile(after: .seconds(20))
+    #expect(!hasNetAdmin)
+  }
+
+  /// A speaker of commit a534f71d deletes its rules if its successor lacks the variable.
+  @Test func `An explicit Handover is passed to the speakers`() async throws {
+    try await fixture.install(Self.connections("Handover"))
+    let variables = try #require(fixture.speakerPod?.containers?.first?.env)
+    #expect(variables.first { $0.name == "METALLB_CONNECTION_HANDOVER" }?.value == "Enabled")
   }
 
   @Test func `A full quota does not withhold the capability`() async throws {
