@@ -113,11 +113,12 @@ def test_a_udp_flow_leaves_the_pod_of_a_failed_node(lab, installation):
 
 @pytest.mark.extensions(failover={"serviceProbes": "Disabled"})
 def test_a_node_that_still_answers_is_not_bypassed(lab, installation):
-    """Without probes of Services, the speakers take a blocked gossip port for a crash."""
+    """Without probes of Services, the speakers take a blocked gossip port for a crash. The Pods admit only their own port."""
     services = installation.serve()
     node, seen = services.owner, set()
     ports = "meta l4proto { tcp, udp } th dport 7946"
-    with repeating(lambda: seen.update(bypassing_nodes(lab)), 0.2):
+    policy = faults.filtering_on_nodes(lab, "forward", "tcp dport 9 drop")
+    with policy, repeating(lambda: seen.update(bypassing_nodes(lab)), 0.2):
         with faults.dropping(lab, f"iifname {node} {ports}", f"oifname {node} {ports}"):
             logs = f"kubectl -n {NAMESPACE} logs --selector component=speaker"
             wait_until(lambda: "a node is considered dead" in run(logs), "the speakers give up on the node", interval=0.5)

@@ -33,6 +33,8 @@ package struct Bypass: Hashable, Sendable {
   package private(set) var translations: [Frontend: Translation] = [:]
   /// The addresses of the endpoints that the translations avoid, keyed by node.
   package private(set) var avoidedPods: [String: Set<IPAddress>] = [:]
+  /// The lowest TCP port on which each avoided Pod serves, if it has one.
+  package private(set) var tcpPorts: [IPAddress: UInt16] = [:]
 
   package init() {}
 
@@ -51,17 +53,20 @@ package struct Bypass: Hashable, Sendable {
       for port in ports {
         var translation = Translation(
           backends: [], allowedSources: sourceRanges.isEmpty ? nil : Set(ranges))
-        var avoided: [(node: String, address: IPAddress)] = []
+        var avoided: [(node: String, address: IPAddress, port: UInt16)] = []
         for (endpoint, number) in Self.endpoints(of: port, family: address.family, in: slices) {
           if let node = endpoint.node, failedNodes.contains(node) {
-            avoided.append((node, endpoint.address))
+            avoided.append((node, endpoint.address, number))
           } else {
             translation.backends.insert(Backend(address: endpoint.address, port: number))
           }
         }
         guard !avoided.isEmpty, !translation.backends.isEmpty else { continue }
         translations[Frontend(address, port.port)] = translation
-        for (node, pod) in avoided { avoidedPods[node, default: []].insert(pod) }
+        for (node, pod, number) in avoided {
+          avoidedPods[node, default: []].insert(pod)
+          if port.port.transport == .tcp { tcpPorts[pod] = min(tcpPorts[pod] ?? number, number) }
+        }
       }
     }
   }

@@ -18,8 +18,8 @@ actor BypassReconciler: Reconciler {
 
   private static let checkInterval = Duration.seconds(1)
   private static let debounceInterval = Duration.milliseconds(100)
-  /// The discard port. A Pod's kernel responds with a reset, so that no application sees the probe.
-  private static let probePort = 9
+  /// The port for probes of a Pod that serves no TCP. Its kernel responds with a reset.
+  private static let discardPort: UInt16 = 9
   private static let probeTimeout = Duration.milliseconds(150)
   /// A network policy can drop the probes to some Pods.
   private static let probesPerNode = 4
@@ -34,6 +34,8 @@ actor BypassReconciler: Reconciler {
   /// The last mark that kube-proxy has reported.
   private var masqueradeMark: UInt32?
   private var installed: (table: BypassTable, time: ContinuousClock.Instant)?
+  /// Whether conntrack entries can still lead to a Pod that the installed table avoids.
+  private var hasStaleConnections = false
   /// Whether this speaker may use nftables, or nil before its first request.
   private var isPermitted: Bool?
 
@@ -67,7 +69,7 @@ actor BypassReconciler: Reconciler {
       await deactivate()
       return .done
     }
-    let silent = try await silentNodes(among: candidates.avoidedPods)
+    let silent = try await silentNodes(of: candidates)
     let bypass =
       silent.count == candidates.avoidedPods.count ? candidates : makeBypass(around: silent)
     if installed == nil, !bypass.isEmpty, let page = await KubeProxyClient().configuration() {
@@ -76,6 +78,7 @@ actor BypassReconciler: Reconciler {
     }
     if let masqueradeMark, !bypass.isEmpty {
       try await install(BypassTable(bypass, masqueradeMark: masqueradeMark))
+      try await restartConnections()
     } else {
       await deactivate()
     }
@@ -120,10 +123,11 @@ actor BypassReconciler: Reconciler {
   }
 
   /// Returns the nodes whose Pods do not respond. A node can seem dead because a firewall has blocked the gossip port.
-  private func silentNodes(among pods: [String: Set<IPAddress>]) async throws -> Set<String> {
-    let probes = try pods.mapValues { addresses in
+  private func silentNodes(of bypass: Bypass) async throws -> Set<String> {
+    let probes = try bypass.avoidedPods.mapValues { addresses in
       try addresses.shuffled().prefix(Self.probesPerNode).map {
-        try SocketAddress(ipAddress: "\($0)", port: Self.probePort).withSockAddr(KernelProbe.init)
+        try SocketAddress(ipAddress: "\($0)", port: Int(bypass.tcpPorts[$0] ?? Self.discardPort))
+          .withSockAddr(KernelProbe.init)
       }
     }
     try await time.sleep(for: Self.probeTimeout)
@@ -139,6 +143,9 @@ actor BypassReconciler: Reconciler {
     try await nftables.run { try NetfilterSocket().commit(table.transaction) }
     installed = (table, now)
     let (avoided, before) = (table.bypass.avoidedPods, previous?.table.bypass.avoidedPods ?? [:])
+    if avoided.contains(where: { !$0.value.isSubset(of: before[$0.key] ?? []) }) {
+      hasStaleConnections = true
+    }
     if Set(avoided.keys) != Set(before.keys) {
       logger.info(
         "keeping new connections away from the Pods of failed nodes",
@@ -147,8 +154,12 @@ actor BypassReconciler: Reconciler {
           LogKey.count: "\(table.bypass.translations.count)",
         ])
     }
-    guard avoided.contains(where: { !$0.value.isSubset(of: before[$0.key] ?? []) }) else { return }
+  }
+
+  private func restartConnections() async throws {
+    guard hasStaleConnections, let table = installed?.table else { return }
     try await nftables.run { try table.restartConnections(through: NetfilterSocket()) }
+    hasStaleConnections = false
   }
 
   /// Removes the table, if this speaker has installed it.
