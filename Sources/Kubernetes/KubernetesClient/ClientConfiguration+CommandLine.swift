@@ -3,7 +3,7 @@ private import FoundationEssentials
 extension ClientConfiguration {
   /// Returns the configuration that kubectl would use with the same flags and environment.
   ///
-  /// Unlike ``automatic(kubeconfig:context:environment:)``, this prefers `~/.kube/config` to the Pod's service account,
+  /// Unlike ``automatic(kubeconfig:environment:)``, this prefers `~/.kube/config` to the Pod's service account,
   /// and uses the proxy and CA variables of the environment.
   package static func commandLine(
     kubeconfig path: String?, overrides: KubeconfigOverrides,

@@ -1,7 +1,7 @@
 internal import KubernetesAPI
 
 /// The address of an API server and the credentials for it. Create one with ``inCluster(environment:root:)``,
-/// ``kubeconfig(path:context:environment:)`` or ``automatic(kubeconfig:context:environment:)``.
+/// ``kubeconfig(path:context:environment:)`` or ``automatic(kubeconfig:environment:)``.
 package struct ClientConfiguration: Sendable {
   /// The server URL, such as `https://10.96.0.1:443`. It may include a path but has no trailing slash.
   package var server: String
