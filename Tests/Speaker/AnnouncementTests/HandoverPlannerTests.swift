@@ -89,7 +89,7 @@ import Testing
 
   // MARK: Gossip
 
-  @Test func `The status round-trips, but never displaces an interface`() throws {
+  @Test func `The status round-trips, and shrinks before it displaces an interface`() throws {
     var metadata = SpeakerMetadata()
     var status = HandoverStatus(
       links: links("10.0.0.1", "fd00::1"), addresses: AddressBitmap([address]))
@@ -102,12 +102,12 @@ import Testing
       metadata.interfaces.append(.init(name: "eth\(count)", families: [.ipv4]))
       #expect(metadata.encoded.count <= SpeakerMetadata.maximumSize)
       let decoded = try #require(SpeakerMetadata(decoding: metadata.encoded))
-      let plain = SpeakerMetadata(interfaces: metadata.interfaces).encoded
-      #expect(decoded.interfaces == SpeakerMetadata(decoding: plain)?.interfaces)
+      #expect(decoded.interfaces == Array(metadata.interfaces.prefix(25)))
+      #expect(decoded.flags.contains(.unknownInterfaces) == (count > 25))
       #expect((decoded.handover == status) == (count <= 18))
       // A shorter bitmap only has more false positives.
-      #expect(decoded.handover?.addresses?.contains(address) == (count <= 25 ? true : nil))
-      #expect(decoded.handover?.failedLinks == (count <= 25 ? status.failedLinks : nil))
+      #expect(decoded.handover?.addresses?.contains(address) == true)
+      #expect(decoded.handover?.failedLinks == status.failedLinks)
     }
   }
 

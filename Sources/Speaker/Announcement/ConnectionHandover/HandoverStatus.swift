@@ -30,18 +30,19 @@ package struct HandoverStatus: Sendable, Hashable {
   /// The links on which forwarded packets are known to arrive.
   package var links: [LinkAddress] { allLinks.filter { !unverifiedLinks.contains($0) } }
 
-  /// Encodes the status with the largest bitmap that fits. Returns nil if none does.
-  func encoded(within limit: Int) -> [UInt8]? {
+  /// Encodes the status with the largest bitmap that fits, or else with the smallest.
+  func encoded(within limit: Int) -> [UInt8] {
     let links = allLinks.prefix(Self.linkLimit)
     let masks = [unverifiedLinks, failedLinks].map { subset in
       links.reversed().reduce(UInt8(0)) { $0 << 1 | (subset.contains($1) ? 1 : 0) }
     }
     let (head, tail) = ([UInt8(links.count)] + links.flatMap(\.encoded), [revision] + masks)
+    var bitmap: [UInt8] = []
     for length in AddressBitmap.lengths {
-      let bitmap = (addresses?.folded(to: length) ?? []).lengthPrefixed
-      if head.count + bitmap.count + tail.count <= limit { return head + bitmap + tail }
+      bitmap = (addresses?.folded(to: length) ?? []).lengthPrefixed
+      if head.count + bitmap.count + tail.count <= limit { break }
     }
-    return nil
+    return head + bitmap + tail
   }
 
   /// Decodes the status and removes it from `bytes`. Returns nil if it is malformed.

@@ -122,8 +122,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// The last address that this node took over with recorded ownership. A speaker that has not seen this term knows
   /// that its records are outdated.
   package var latestTakeover: AddressOwners.Takeover?
-  /// The node's handover status, or nil unless connection handover is enabled and works on the node. The status is not
-  /// published if it would displace an interface, because layer 2 failover depends on the interfaces.
+  /// The node's handover status, or nil unless connection handover is enabled and works on the node. Its bitmap shrinks
+  /// before the status displaces the least important interfaces.
   package var handover: HandoverStatus?
   /// The states that drain this node. They are published so that all speakers agree while a change is rolled out.
   package var drainOn: Set<DrainTrigger> = []
@@ -179,20 +179,22 @@ package struct SpeakerMetadata: Sendable, Hashable {
     }
     // The state field takes four bytes.
     let capacity = Self.maximumSize - Self.magic.count - 4
+    // The type and the length of a field take two bytes.
+    let room = capacity - Self.reservedSize - (handover == nil ? 0 : 2)
+    let smallestStatus = handover?.encoded(within: 0).count ?? 0
     for interface in interfaces {
       let links = interface.links.prefix(Self.maximumLinksPerInterface)
       var value = [interface.families.bits | interface.interruptedFamilies.bits << 2]
       value += interface.macAddress.bytes + Array(interface.name.utf8).lengthPrefixed
       value += [UInt8(links.count)] + links.flatMap(\.encoded)
       let encoded = field(.interface, value)
-      guard fields.count + encoded.count <= capacity - Self.reservedSize else {
+      guard fields.count + encoded.count <= room - smallestStatus else {
         flags.insert(.unknownInterfaces)
         break
       }
       fields += encoded
     }
-    // The type and the length of a field take two bytes.
-    if let status = handover?.encoded(within: capacity - Self.reservedSize - fields.count - 2) {
+    if let status = handover?.encoded(within: room - fields.count) {
       fields = field(.handover, status) + fields
     }
     if let takeover = latestTakeover {
