@@ -7,20 +7,22 @@ machine, with hack/bench recovery. Set METALLB_UPSTREAM to add upstream.
 
 import argparse
 import contextlib
+import datetime
 import ipaddress
+import json
 import math
 import socket
 import time
 from collections.abc import Iterator
 
 from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock, publish
-from harness import BINARIES, ROOT, UPSTREAM, faults, reports
+from harness import BINARIES, NAMESPACE, ROOT, UPSTREAM, faults, reports
 from harness.api import condition, metallb_object, new_object
 from harness.commands import run
 from harness.installation import Installation
 from harness.lab import Lab, LabOptions
 from harness.traffic import Requests, Streams, wait_until_serving
-from harness.waiting import seconds_until, wait_until
+from harness.waiting import wait_until
 
 Rows = Iterator[tuple[str, float]]
 REPLACED_SERVICES = 79
@@ -157,7 +159,12 @@ def crashes_without_control_plane(installation: Installation) -> Rows:
     for _ in range(options.rounds):
         node = wait_until_healthy(lab, address)
         with faults.without_api_server(lab), faults.isolated(lab, node), Requests([address]) as requests:
-            yield "The same with two nodes, a StatefulSet and no control plane: last failure (s)", outage(requests)
+            yield "The owner crashes, with two nodes, a StatefulSet and no control plane: last failure (s)", outage(requests)
+
+
+def logged_at(log: str, message: str) -> float:
+    [*_, line] = (line for line in log.splitlines() if message in line)
+    return datetime.datetime.fromisoformat(json.loads(line)["ts"]).timestamp()
 
 
 def large_bypasses(installation: Installation) -> Rows:
@@ -182,10 +189,12 @@ def large_bypasses(installation: Installation) -> Rows:
     for _ in range(options.rounds):
         node = wait_until_healthy(lab, address)
         with faults.isolated(lab, node):
-            lab.seconds_until_move(address, node)
             other = lab.other_node(node)
-            seconds = seconds_until(lambda: "metallb-bypass" in lab.on(other, "nft list tables inet"), "the rules exist")
-            yield f"With {BYPASSED_SERVICES:,} Services: from the address's move until the bypass is in place (s)", seconds
+            time.sleep(10)
+            # With this many rules of kube-proxy, `nft` takes too long to observe the table's creation.
+            log = run(f"kubectl -n {NAMESPACE} logs --since=1m {installation.speakers(other)[0]['metadata']['name']}")
+            seconds = logged_at(log, "keeping new connections away from the Pods") - logged_at(log, "is considered dead")
+            yield f"With {BYPASSED_SERVICES:,} Services: from a crash's detection until the bypass is in place (s)", seconds
             assert lab.on(other, "nft list map inet metallb-bypass frontends4").count("goto") >= BYPASSED_SERVICES
 
 

@@ -86,7 +86,7 @@ struct ClientHost: Sendable {
   }
 
   /// Repeats the request until so many succeed in a row that all Pods must be reachable. Returns the time at which the
-  /// first of them started, and the number of requests and failures before it.
+  /// first of them started, and the total number of requests and failures.
   func fetchUntilStable(_ address: String) async throws -> (
     since: ContinuousClock.Instant, requests: Int, failures: Int
   ) {
@@ -110,7 +110,7 @@ struct ClientHost: Sendable {
         successesInARow += 1
       }
     }
-    return (since, requests - successesInARow, failures)
+    return (since, requests, failures)
   }
 
   /// Returns the MAC address in the client's neighbor table, or nil if there is none.
