@@ -131,13 +131,6 @@ import Testing
     #expect(!hasNetAdmin)
   }
 
-  /// A speaker of commit a534f71d deletes its rules if its successor lacks the variable.
-  @Test func `An explicit Handover is passed to the speakers`() async throws {
-    try await fixture.install(Self.connections("Handover"))
-    let variables = try #require(fixture.speakerPod?.containers?.first?.env)
-    #expect(variables.first { $0.name == "METALLB_CONNECTION_HANDOVER" }?.value == "Enabled")
-  }
-
   @Test func `A full quota does not withhold the capability`() async throws {
     try await fixture.install(Self.connections("Reset"))
     fixture.podRejection = { _ in "exceeded quota: pods" }

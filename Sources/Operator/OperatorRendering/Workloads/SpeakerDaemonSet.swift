@@ -121,7 +121,7 @@ enum SpeakerDaemonSet {
       + ["NET_RAW"] + (usesRealTimeBFD(input) ? ["SYS_NICE"] : [])
   }
 
-  /// Returns an environment variable for each optional feature that the resource sets.
+  /// Returns an environment variable for each optional feature that differs from its default.
   private static func featureVariables(_ input: RenderingInput) -> [EnvVar] {
     let extensions = input.spec.extensions
     let failover = extensions?.failover
@@ -132,10 +132,7 @@ enum SpeakerDaemonSet {
       ("METALLB_BFD_SCHEDULING", MetalLB.BFDScheduling.realtime.rawValue, usesRealTimeBFD(input)),
       (ExtensionVariable.detection, detection.rawValue, detection != .standard),
       (ExtensionVariable.serviceProbes, disabled, failover?.serviceProbes == .disabled),
-      (
-        ExtensionVariable.connectionHandover, failover?.connections == .reset ? disabled : enabled,
-        failover?.connections != nil
-      ),
+      (ExtensionVariable.connectionHandover, disabled, failover?.connections == .reset),
       (ExtensionVariable.drainOn, drainOn, !drainOn.isEmpty),
       (ExtensionVariable.icmpReplies, enabled, extensions?.icmpReplies == .enabled),
       (ExtensionVariable.returnPaths, enabled, extensions?.hasReturnPaths == true),
