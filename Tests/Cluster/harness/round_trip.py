@@ -20,6 +20,8 @@ from harness.waiting import wait_until, wait_until_empty
 
 # A failing liveness probe restarts a container about once a minute.
 STABLE_SECONDS = 180
+# The annotations that protect the CRDs against pruning by Helm, Argo CD and Flux. Upstream's installers do not remove them.
+PRUNING_PROTECTION = r"^CustomResourceDefinition/.*annotations\.((helm|argocd)\S+|kustomize\.toolkit\.fluxcd\.io/prune): None"
 _REQUESTS_PER_SECOND = 2
 _CONFIGURATION_KINDS = [kind for kind in CONFIGURATION_KINDS if kind != "AddressPool"]
 _KINDS = [*CLUSTER_KINDS, *NAMESPACED_KINDS, *_CONFIGURATION_KINDS]

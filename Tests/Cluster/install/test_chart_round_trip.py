@@ -13,7 +13,7 @@ from harness.commands import Background, CommandError, run
 from harness.installation import CONFIGURATION_KINDS, EXAMPLE_RANGE, Services
 from harness.installers import CHART, OPERATOR, environment, pod_spec
 from harness.prometheus import MONITORING_API
-from harness.round_trip import RoundTrip
+from harness.round_trip import PRUNING_PROTECTION, RoundTrip
 from harness.traffic import repeating, wait_until_serving
 from harness.upstream_images import import_upstream_images, install_frr_k8s
 from harness.waiting import wait_until
@@ -22,7 +22,6 @@ pytestmark = [pytest.mark.upstream, pytest.mark.timeout(1800), pytest.mark.lab(n
 
 # The guide states shorter outages. A speaker that had to wait for one of the guide's timeouts would exceed this limit.
 OUTAGE_SECONDS = 120
-DOCUMENTED_DIFFERENCES = [r"^CustomResourceDefinition/.*annotations\.(helm|argocd)\S+: None"]
 CATEGORY = r"\.spec\.names\.categories\.0: None became 'metallb-config'"
 REMOVAL = "Remove the Helm release"
 INSTALLATION = "Return to upstream's chart"
@@ -32,7 +31,7 @@ class ChartTrip(RoundTrip):
     def __init__(self, lab, directory, helm, backend):
         package = rf"helm package {UPSTREAM}/chart --version \1"
         substitutions = {r"helm pull .* --version (\S+)": package}
-        self.differences = list(DOCUMENTED_DIFFERENCES)
+        self.differences = [PRUNING_PROTECTION]
         if helm == 3:
             self.differences.append(CATEGORY)
             substitutions |= {"(?<=--take-ownership) --force-conflicts": "", r"(?<!\S)helm ": "helm3 "}

@@ -8,7 +8,7 @@ import pytest
 from harness import NAMESPACE, UPSTREAM, guide
 from harness.commands import Background
 from harness.faults import send
-from harness.round_trip import RoundTrip
+from harness.round_trip import PRUNING_PROTECTION, RoundTrip
 from harness.upstream_images import import_upstream_images
 from harness.waiting import wait_until
 
@@ -18,10 +18,10 @@ MANIFESTS = {
     "frr-k8s": "manifests/metallb-frr-k8s.yaml",
     "operator": "operator/metallb-operator.yaml",
 }
-# What the guide lists as remaining after the removal of our Helm release.
+# What remains after the removal of each installer.
 DIFFERENCES = {
     "manifest": [],
-    "helm": [r"^CustomResourceDefinition/.*(annotations\.(helm|argocd)\S+: None|categories\.0: None became 'metallb-config')"],
+    "helm": [PRUNING_PROTECTION, r"^CustomResourceDefinition/.*categories\.0: None became 'metallb-config'"],
 }
 APPLY = "kubectl apply --server-side --force-conflicts -f"
 
