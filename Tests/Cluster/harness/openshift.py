@@ -96,8 +96,8 @@ def simulated_openshift(lab: Lab, directory: pathlib.Path) -> Iterator[str]:
     rules = [use | {"resourceNames": ["privileged"]}]
     platform = [
         new_object("rbac.authorization.k8s.io/v1", "ClusterRole", "system:openshift:scc:privileged", rules=rules),
-        # The operator detects OpenShift by this group.
         schemaless_crd("route.openshift.io/v1", "Route"),
+        # The operator detects OpenShift by this group.
         schemaless_crd("security.openshift.io/v1", "SecurityContextConstraints", "Cluster"),
         new_object("admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration", "openshift", webhooks=[webhook]),
     ]
