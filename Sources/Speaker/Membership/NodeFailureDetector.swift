@@ -209,9 +209,9 @@ struct NodeFailureDetector: Sendable {
   /// gossip state.
   var nodeHealth: [String: NodeHealth] { nodes.compactMapValues(\.state.health) }
 
-  /// The members that count as part of the cluster although gossip has declared them dead.
+  /// The members that gossip has declared dead. Their health matters for longer than gossip keeps their records.
   var retainedMembers: [Member] {
-    nodes.values.filter { !$0.isGossipMember && $0.state.health?.isPresent == true }.map { node in
+    nodes.values.filter { !$0.isGossipMember }.map { node in
       var member = node.member
       member.state = .dead
       return member

@@ -52,6 +52,64 @@ def test_both_modes_and_families_recover_without_the_api_server(lab, installatio
         assert_quick_recovery(lab, services.addresses, services.owner, record_property)
 
 
+@pytest.mark.ci
+@pytest.mark.lab(nodes=2)
+def test_the_bypass_lasts_while_kube_proxy_still_uses_a_removed_endpoint(lab, installation):
+    services = installation.serve()
+    failing = lab.other_node(services.owner)
+    [pod] = lab.api.list("Pod", labels="app=web", fields=f"spec.nodeName={failing}")
+
+    def ready_nodes():
+        slices = lab.api.list("EndpointSlice", labels="kubernetes.io/service-name=web")
+        return {endpoint["nodeName"] for item in slices for endpoint in item["endpoints"] if endpoint["conditions"]["ready"]}
+
+    with faults.isolated(lab, failing):
+        wait_until(lambda: services.owner in bypassing_nodes(lab), "the owner bypasses the Pod", 30)
+        with faults.paused(lab.processes(services.owner, "kube-proxy")), Requests(services.layer2, 10, connects) as requests:
+            # Kubernetes does this after 40 to 50 s.
+            unready = {"conditions": [{"type": "Ready", "status": "False"}]}
+            lab.api.patch("Pod", pod["metadata"]["name"], strategy="strategic-merge", status=unready)
+            wait_until(lambda: ready_nodes() == {services.owner}, "the endpoint is removed")
+            time.sleep(3)
+        assert requests.failures() == []
+    wait_until(lambda: len(ready_nodes()) == 2 and not bypassing_nodes(lab), "the node is back")
+
+
+def test_the_bypass_lasts_as_long_as_kubernetes_has_not_noticed_the_failure(lab, installation):
+    services = installation.serve()
+    failing = lab.other_node(services.owner)
+    with faults.hidden_from_kubernetes(lab, failing), faults.isolated(lab, failing):
+        wait_until(lambda: services.owner in bypassing_nodes(lab), "the owner bypasses the Pod", 30)
+        with Requests(services.layer2, 10, connects) as requests:
+            # Gossip drops its record of the node after 30 s. The owner learns of that with the next change of a member.
+            time.sleep(45)
+            installation.replace_speakers(*set(lab.nodes) - {services.owner, failing})
+            time.sleep(40)
+        assert requests.failures() == []
+
+
+def test_the_last_node_bypasses_two_nodes_that_fail_together(lab, installation):
+    """Without contact to any other node, the speaker cannot tell whose failure it is, and gossip decides."""
+    services = installation.serve()
+    first, second = set(lab.nodes) - {services.owner}
+    with Requests(services.layer2, 10, connects) as requests, faults.isolated(lab, first), faults.isolated(lab, second):
+        wait_until(lambda: services.owner in bypassing_nodes(lab), "the owner bypasses the Pods", 30)
+        requests.wait_for_recovery(30)
+        assert 0 < requests.outage() < 2 * OUTAGE_SECONDS
+
+
+def test_a_reset_from_the_port_of_a_pod_does_not_end_the_bypass(lab, installation):
+    """A node that boots sends such resets for the Pods in its host network."""
+    services = installation.serve()
+    failing = lab.other_node(services.owner)
+    rule = f"ip daddr {lab.pod_network(failing)} tcp dport 8080 reject with tcp reset"
+    with faults.hidden_from_kubernetes(lab, failing), faults.isolated(lab, failing):
+        wait_until(lambda: services.owner in bypassing_nodes(lab), "the owner bypasses the Pod", 30)
+        with faults.filtering(lab.netns(services.owner), "output", rule), Requests(services.layer2, 10, connects) as requests:
+            time.sleep(5)
+        assert requests.failures() == []
+
+
 @pytest.mark.lab(arguments=("--proxy", "iptables"))
 def test_connections_pass_a_forward_policy_of_drop_with_any_masquerade_bit(lab, installation, record_property):
     """Only kube-proxy's rule for its own mark accepts the first packet."""

@@ -119,6 +119,7 @@ def test_the_pods_of_a_dead_node_are_marked_as_not_ready(lab, installation):
         # Without the setting, Kubernetes takes 40 to 50 s.
         assert seconds_until(lambda: not is_pod_ready(lab, node), "the Pod is not ready") < 25
         assert condition(lab.api.get("Node", node), "Ready")["status"] == "True"
+        wait_until_serving(services.layer2)
         message = f"{node} has failed: new connections are no longer sent to web-"
         wait_until(lambda: message in run("metallb explain web --history"), "the history shows the failure")
     wait_until(lambda: is_pod_ready(lab, node), "the Pod is ready again", 60)

@@ -23,12 +23,18 @@ import Testing
     EndpointSlice(metadata: ObjectMeta(), addressType: type, endpoints: endpoints, ports: ports)
   }
 
-  private func bypass(_ slices: EndpointSlice..., failed: Set<String> = ["node-1"]) -> Bypass {
+  private func backends(_ slices: [EndpointSlice]) -> [BackendSlice] {
+    slices.map { BackendSlice($0, ports: $0.namedPorts) }
+  }
+
+  private func bypass(
+    _ slices: EndpointSlice..., removed: [BackendSlice] = [], failed: Set<String> = ["node-1"]
+  ) -> Bypass {
     var bypass = Bypass()
     bypass.addService(
       addresses: ["192.0.2.1", "2001:db8::1"].compactMap { IPAddress($0) },
       ports: service.bypassablePorts, sourceRanges: service.spec?.loadBalancerSourceRanges ?? [],
-      slices: slices.map { BackendSlice($0, ports: $0.namedPorts) }, failedNodes: failed)
+      slices: backends(slices), removed: removed, failedNodes: failed)
     return bypass
   }
 
@@ -113,17 +119,44 @@ import Testing
     }
   }
 
-  @Test func `A node that boots counts as failed until its speaker is back, for a limited time`() {
+  @Test func `A removed endpoint is avoided, and never becomes a backend`() {
+    let removed = backends([slice([pod(1), pod(3)])])
+    let result = bypass(slice([pod(2)]), removed: removed)
+    #expect(summary(result) == ["192.0.2.1 tcp 80: 10.1.0.2 8080"])
+    #expect(Array(result.avoidedPods.keys) == ["node-1"])
+    #expect(bypass(slice([pod(2)]), removed: removed, failed: ["node-4"]).isEmpty)
+  }
+
+  @Test func `The removed endpoints of each slice are remembered until kube-proxy has caught up`() {
     var nodes = FailedNodes()
     let start = ContinuousClock.now
-    func update(dead: [String] = [], working: Set<String> = [], at second: Int) -> Set<String> {
-      nodes.update(dead: dead, isWorking: working.contains, now: start + .seconds(second))
+    func removed(_ slices: EndpointSlice..., at second: Int) -> [String] {
+      let now = start + .seconds(second)
+      nodes.update(missing: ["node-1"], now: now)
+      let web = NamespacedName(namespace: "default", name: "web")
+      return nodes.removedEndpoints(of: web, slices: backends(slices), now: now)
+        .flatMap(\.endpoints).map(\.address.description).sorted()
+    }
+    let ipv6 = slice([.init(addresses: ["fd00::1"], nodeName: "node-1")], type: "IPv6")
+    #expect(removed(slice([pod(1), pod(2), pod(3)]), ipv6, at: 0).isEmpty)
+    #expect(removed(slice([pod(2)]), ipv6, at: 10) == ["10.1.0.1"])
+    #expect(removed(slice([pod(2)]), at: 29) == ["10.1.0.1", "fd00::1"])
+    #expect(removed(slice([pod(2)]), at: 30) == ["fd00::1"])
+    #expect(removed(slice([pod(2)]), at: 40).isEmpty)
+  }
+
+  @Test func `A node counts as failed until one of its Pods responds, for a limited time`() {
+    var nodes = FailedNodes()
+    let start = ContinuousClock.now
+    func update(missing: [String] = [], at second: Int) -> Set<String> {
+      nodes.update(missing: missing, now: start + .seconds(second))
       return nodes.names
     }
-    #expect(update(dead: ["a", "b"], at: 0) == ["a", "b"])
-    #expect(update(dead: ["a", "b"], at: 100) == ["a", "b"])
-    #expect(update(at: 200) == ["a", "b"])
-    #expect(update(working: ["a"], at: 229) == ["b"])
-    #expect(update(at: 230).isEmpty)
+    #expect(update(missing: ["a", "b"], at: 0) == ["a", "b"])
+    nodes.recordResponse(from: "a")
+    #expect(update(missing: ["a", "b"], at: 1000) == ["a", "b"])
+    nodes.recordResponse(from: "a")
+    #expect(update(at: 1119) == ["b"])
+    #expect(update(at: 1120).isEmpty)
   }
 }

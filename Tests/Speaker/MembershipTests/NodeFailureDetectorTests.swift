@@ -39,6 +39,17 @@ struct NodeFailureDetectorTests {
     }
   }
 
+  @Test func `A dead node stays among the members for longer than gossip keeps its record`() throws
+  {
+    var simulation = try makeCluster(3, seed: 0)
+    simulation.powerOff(1)
+    simulation.run(for: NodeFailureDetector.retentionPeriod / 2)
+    #expect(simulation.allReportHealth(1, \.isDead))
+    #expect(simulation.nodes[0].memberState(of: "node1") == .dead)
+    simulation.run(for: NodeFailureDetector.retentionPeriod)
+    #expect(simulation.nodes[0].memberState(of: "node1") == nil)
+  }
+
   @Test(arguments: [2, 3, 5, 30], 0..<sampleSize(of: 5))
   func `With no unreachable timeout, a powered-off node is declared dead within a second`(
     count: Int, seed: Int

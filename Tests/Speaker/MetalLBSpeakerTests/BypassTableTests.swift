@@ -59,7 +59,7 @@ struct BypassTableTests {
           addresses: [try #require(IPAddress(address))],
           ports: Service(metadata: ObjectMeta(), spec: spec).bypassablePorts,
           sourceRanges: sourceRanges, slices: [BackendSlice(slice, ports: slice.namedPorts)],
-          failedNodes: ["node-1"])
+          removed: [], failedNodes: ["node-1"])
       }
       return BypassTable(bypass, masqueradeMark: 0x20)
     }

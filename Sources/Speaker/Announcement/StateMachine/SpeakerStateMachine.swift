@@ -215,6 +215,17 @@ package struct SpeakerStateMachine: Sendable {
     cluster.nodes.filter { $0.value.gossip == .dead && !table.isServing($0.key) }.keys.sorted()
   }
 
+  /// The nodes that gossip has lost and that serve no probes, although Kubernetes considers them ready.
+  ///
+  /// Unlike ``deadNodes``, this includes nodes without a verdict on their kernel, as when most nodes fail together. It is
+  /// empty without kernel probes, because the crash of a speaker would look the same.
+  package var missingReadyNodes: [String] {
+    guard cluster.extensions.contains(.gracefulRestart) else { return [] }
+    return cluster.nodes.compactMap { name, node in
+      node.isReady && node.gossip?.isMissing == true && !table.isServing(name) ? name : nil
+    }
+  }
+
   /// Applies an input, and returns the effects to perform in order.
   package mutating func handle(_ input: Input, now: ContinuousClock.Instant) -> [Effect] {
     // Once the caller's timer has fired, it must be set again even if the deadline is unchanged.

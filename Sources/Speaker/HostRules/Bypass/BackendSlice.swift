@@ -26,7 +26,7 @@ package struct BackendSlice: Hashable, Sendable {
   }
 
   let ports: [NamedPort]
-  let endpoints: [Endpoint]
+  var endpoints: [Endpoint]
 
   /// - Parameter ports: The slice's `namedPorts`. Many slices can share this array.
   package init(_ slice: EndpointSlice, ports: [NamedPort]) {

@@ -1,7 +1,7 @@
 package import NetworkAddresses
 
-/// The translations that keep new connections away from the Pods of failed nodes, until Kubernetes removes those Pods
-/// from their Services.
+/// The translations that keep new connections away from the Pods of failed nodes, until kube-proxy has stopped using
+/// those Pods.
 ///
 /// A port is translated only if it has endpoints both on a failed node and elsewhere. A translation chooses among a
 /// subset of kube-proxy's endpoints, so a node that is wrongly considered failed only receives no new connections.
@@ -42,10 +42,12 @@ package struct Bypass: Hashable, Sendable {
 
   /// Adds the translations that a Service needs.
   ///
-  /// - Parameter ports: The Service's `bypassablePorts`.
+  /// - Parameters:
+  ///   - ports: The Service's `bypassablePorts`.
+  ///   - removed: Endpoints that have left the slices, but that kube-proxy may still use. They never become backends.
   package mutating func addService(
     addresses: [IPAddress], ports: [NamedPort], sourceRanges: [String], slices: [BackendSlice],
-    failedNodes: Set<String>
+    removed: [BackendSlice], failedNodes: Set<String>
   ) {
     for address in addresses {
       let ranges = sourceRanges.compactMap { CIDRBlock($0.trimmingSpaces) }
@@ -60,6 +62,10 @@ package struct Bypass: Hashable, Sendable {
           } else {
             translation.backends.insert(Backend(address: endpoint.address, port: number))
           }
+        }
+        for (endpoint, number) in Self.endpoints(of: port, family: address.family, in: removed) {
+          guard let node = endpoint.node, failedNodes.contains(node) else { continue }
+          avoided.append((node, endpoint.address, number))
         }
         guard !avoided.isEmpty, !translation.backends.isEmpty else { continue }
         translations[Frontend(address, port.port)] = translation

@@ -70,8 +70,9 @@ actor BypassReconciler: Reconciler {
       return .done
     }
     let silent = try await silentNodes(of: candidates)
-    let bypass =
-      silent.count == candidates.avoidedPods.count ? candidates : makeBypass(around: silent)
+    let responding = candidates.avoidedPods.keys.filter { !silent.contains($0) }
+    for node in responding { failedNodes.recordResponse(from: node) }
+    let bypass = responding.isEmpty ? candidates : makeBypass(around: silent)
     if installed == nil, !bypass.isEmpty, let page = await KubeProxyClient().configuration() {
       let current = await nftables.dataPlane.detect()
       masqueradeMark = BypassTable.masqueradeMark(inConfiguration: page, of: current)
@@ -99,10 +100,7 @@ actor BypassReconciler: Reconciler {
   }
 
   private func updateFailedNodes() -> Set<String> {
-    let (dead, nodes) = core.read { ($0.deadNodes, $0.cluster.nodes) }
-    failedNodes.update(
-      dead: dead, isWorking: { [.starting, .running, .unreachable].contains(nodes[$0]?.speaker) },
-      now: time.now)
+    failedNodes.update(missing: core.read { $0.missingReadyNodes }, now: time.now)
     let names = failedNodes.names
     hasFailedNodes.store(!names.isEmpty, ordering: .relaxed)
     return names
@@ -111,28 +109,35 @@ actor BypassReconciler: Reconciler {
   private func makeBypass(around nodes: Set<String>) -> Bypass {
     var bypass = Bypass()
     guard !nodes.isEmpty else { return bypass }
-    let informers = nftables.informers
+    let (informers, now) = (nftables.informers, time.now)
     for service in informers.services.store.list().partial where !service.bypassablePorts.isEmpty {
       let key = service.info.key
+      let slices = informers.slices(of: key).map(\.backends)
       bypass.addService(
         addresses: core.read { $0.announceableAddresses(of: key) }, ports: service.bypassablePorts,
-        sourceRanges: service.info.ports.sourceRanges,
-        slices: informers.slices(of: key).map(\.backends), failedNodes: nodes)
+        sourceRanges: service.info.ports.sourceRanges, slices: slices,
+        removed: failedNodes.removedEndpoints(of: key, slices: slices, now: now), failedNodes: nodes
+      )
     }
     return bypass
   }
 
   /// Returns the nodes whose Pods do not respond. A node can seem dead because a firewall has blocked the gossip port.
+  ///
+  /// A reset from a Pod's own port is no response. A node that boots sends it for the Pods in its host network.
   private func silentNodes(of bypass: Bypass) async throws -> Set<String> {
     let probes = try bypass.avoidedPods.mapValues { addresses in
-      try addresses.shuffled().prefix(Self.probesPerNode).map {
-        try SocketAddress(ipAddress: "\($0)", port: Int(bypass.tcpPorts[$0] ?? Self.discardPort))
-          .withSockAddr(KernelProbe.init)
+      try addresses.shuffled().prefix(Self.probesPerNode).map { address in
+        let port = bypass.tcpPorts[address]
+        let target = try SocketAddress(ipAddress: "\(address)", port: Int(port ?? Self.discardPort))
+        return (probe: target.withSockAddr(KernelProbe.init), isDiscardPort: port == nil)
       }
     }
     try await time.sleep(for: Self.probeTimeout)
-    return Set(
-      probes.filter { !$0.value.contains { [.accepted, .refused].contains($0.outcome) } }.keys)
+    let silent = probes.filter { _, probes in
+      !probes.contains { $0.outcome == .accepted || $0.outcome == .refused && $1 }
+    }
+    return Set(silent.keys)
   }
 
   private func install(_ table: BypassTable) async throws {
