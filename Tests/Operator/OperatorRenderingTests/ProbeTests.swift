@@ -40,6 +40,20 @@ import Testing
     #expect(count > 20)
   }
 
+  @Test(arguments: Platform.allCases)
+  func `A speaker is probed early, and then at most ten times a minute`(platform: Platform) throws {
+    let speakers = try Self.containers(platform).map(\.container).filter { $0.name == "speaker" }
+    #expect(speakers.count == BGPBackend.allCases.count)
+    for speaker in speakers {
+      let periods = [speaker.livenessProbe, speaker.readinessProbe].map { $0?.periodSeconds ?? 10 }
+      #expect(periods.map { 60 / $0 }.reduce(0, +) <= 10)
+      #expect(speaker.readinessProbe?.initialDelaySeconds == nil)
+      #expect(speaker.startupProbe?.periodSeconds == 1)
+      // A speaker can be unready for a long time, and must not be restarted for that.
+      #expect(speaker.startupProbe?.httpGet?.path == "/healthz")
+    }
+  }
+
   /// FRR's sidecars have neither a liveness probe nor a CPU request, because they are idle most of the time.
   @Test(arguments: Platform.allCases)
   func `Every container with a liveness probe requests CPU and memory`(platform: Platform) throws {

@@ -324,7 +324,7 @@ import Testing
               "\($0).livenessProbe.httpGet.port: 17472 > 7472",
               "\($0).readinessProbe.httpGet.port: 17472 > 7472",
             ]
-        })
+        } + ["\(speakerContainer).startupProbe.httpGet.port: 17472 > 7472"])
     ) { $0.ports.liveness = 7472 },
     environment(
       "FRRK8S_HTTPS_METRICS_PORT", .frrK8s,

@@ -85,6 +85,15 @@ extension Container {
     livenessProbe = .http(endpoint("/healthz"), .liveness, initialDelay: 10, period: 10)
     readinessProbe = .http(endpoint(readinessPath), .readiness, initialDelay: 1, period: 2)
   }
+
+  /// Lengthens the periods of the probes, which would otherwise cause a third of an idle speaker's CPU usage.
+  ///
+  /// The Pod still becomes ready early, because the kubelet runs the readiness probe as soon as a startup probe passes.
+  mutating func probeRarelyAfterStartup() {
+    startupProbe = livenessProbe?.scheduled(.startup, initialDelay: 2, period: 1)
+    livenessProbe = livenessProbe?.scheduled(.liveness, period: 20)
+    readinessProbe = readinessProbe?.scheduled(.readiness, period: 10)
+  }
 }
 
 extension ContainerPort {

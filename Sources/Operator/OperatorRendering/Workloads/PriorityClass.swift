@@ -116,8 +116,9 @@ extension Workloads {
     var container = container
     container.securityContext = .restricted()
     // Since Kubernetes 1.34, Pod Security forbids probes that specify a host.
-    container.livenessProbe?.httpGet?.host = nil
-    container.readinessProbe?.httpGet?.host = nil
+    for probe in [\Container.livenessProbe, \.readinessProbe, \.startupProbe] {
+      container[keyPath: probe]?.httpGet?.host = nil
+    }
     return container
   }
 }

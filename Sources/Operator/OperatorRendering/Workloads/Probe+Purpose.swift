@@ -18,6 +18,12 @@ extension Probe {
   ) -> Probe {
     var probe = Probe()
     probe.httpGet = get
+    return probe.scheduled(purpose, initialDelay: initialDelay, period: period)
+  }
+
+  /// Returns the same check with the timing that ``http(_:_:initialDelay:period:)`` describes.
+  func scheduled(_ purpose: Purpose, initialDelay: Int? = nil, period: Int) -> Probe {
+    var probe = self
     probe.initialDelaySeconds = initialDelay
     probe.periodSeconds = period
     probe.timeoutSeconds = 10

@@ -59,6 +59,7 @@ enum SpeakerDaemonSet {
       ContainerPort(name: "memberlist-udp", containerPort: ports.memberlist, protocol: .udp),
     ]
     input.setProbes(of: &container, host: "127.0.0.1")
+    container.probeRarelyAfterStartup()
     container.resources = resources
     container.securityContext = .restricted(adding: capabilities(input))
     container.volumeMounts = [

@@ -418,21 +418,29 @@ spec:
             path: /healthz
             port: 17472
             host: 127.0.0.1
-          initialDelaySeconds: 10
-          periodSeconds: 10
+          periodSeconds: 20
           timeoutSeconds: 10
           successThreshold: 1
-          failureThreshold: 6
+          failureThreshold: 3
         readinessProbe:
           httpGet:
             path: /readyz
             port: 17472
             host: 127.0.0.1
-          initialDelaySeconds: 1
-          periodSeconds: 2
+          periodSeconds: 10
           timeoutSeconds: 10
           successThreshold: 1
-          failureThreshold: 15
+          failureThreshold: 3
+        startupProbe:
+          httpGet:
+            path: /healthz
+            port: 17472
+            host: 127.0.0.1
+          initialDelaySeconds: 2
+          periodSeconds: 1
+          timeoutSeconds: 10
+          successThreshold: 1
+          failureThreshold: 150
         securityContext:
           allowPrivilegeEscalation: false
           capabilities:
