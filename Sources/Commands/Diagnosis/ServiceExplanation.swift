@@ -42,7 +42,7 @@ package struct ServiceExplanation: Sendable {
     self.service = service.name
     addresses = address.addresses
     poolOutcomes = address.poolOutcomes
-    var checker = ServiceChecker(
+    let checker = ServiceChecker(
       service: service, cluster: cluster, addressChecker: address, probeReport: probeReport,
       commands: commands)
     checks = checker.run()

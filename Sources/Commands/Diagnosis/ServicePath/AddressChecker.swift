@@ -9,7 +9,7 @@ import ServiceAssignment
 /// Explains how a Service got its address, or why it has none.
 ///
 /// The checker reconstructs the controller's state and runs the controller's assignment logic against it.
-package struct AddressChecker: Sendable {
+package final class AddressChecker: Sendable {
   private let cluster: ClusterSnapshot
   private let service: Service
   private let controllerDecision: ServiceDecision

@@ -6,7 +6,7 @@ import MetalLBAPI
 
 /// Checks which nodes are eligible to announce the addresses on layer 2, and which node announces them.
 extension ServiceChecker {
-  mutating func checkEligibleNodes() -> (Finding, Layer2Eligibility?) {
+  func checkEligibleNodes() -> (Finding, Layer2Eligibility?) {
     guard cluster.nodes != nil, cluster.canReadPods, addressChecker.canReadPool else {
       let reason = cluster.readFailureMessage(
         "nodes, speaker Pods or address pools", Node.resource, Pod.resource, IPAddressPool.resource)
@@ -115,7 +115,7 @@ extension ServiceChecker {
       guard isAnnounced(changed, endpoints, cluster.view) else { return [schedule] }
       return [clusterPolicyFix, schedule]
     case .repairSpeaker:
-      let pod = nodes.lazy.compactMap { cluster.speaker(on: $0) }.first { !$0.isReady }
+      let pod = nodes.lazy.compactMap { self.cluster.speaker(on: $0) }.first { !$0.isReady }
       var object: ShellCommand = "daemonset \(cluster.workloadName(of: .speaker))"
       if let pod { object = "pod \(pod.metadata.name)" }
       let command = commands.kubectl("describe \(object)", in: cluster.location.namespace)
@@ -158,7 +158,7 @@ extension ServiceChecker {
       headline: "no node is announcing \(formattedAddresses)")
   }
 
-  mutating func checkOwner(_ owners: Layer2Owners, eligibility: Layer2Eligibility?) -> Finding {
+  func checkOwner(_ owners: Layer2Owners, eligibility: Layer2Eligibility?) -> Finding {
     let order = eligibility?.order ?? []
     guard let owner = owners.nodes.first else {
       if let node = owners.unconfirmedNodes.first {

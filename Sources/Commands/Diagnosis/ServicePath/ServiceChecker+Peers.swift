@@ -9,7 +9,7 @@ import NetworkAddresses
 extension ServiceChecker {
   /// Returns one check per peer, followed by checks of the traffic path. Empty if no BGPAdvertisement selects the
   /// Service.
-  mutating func bgpChecks() -> [Finding] {
+  func bgpChecks() -> [Finding] {
     guard let pool = addressChecker.pool else { return [] }
     let advertisements = pool.bgpAdvertisements(selecting: service.service)
     guard let first = advertisements.first else { return [] }

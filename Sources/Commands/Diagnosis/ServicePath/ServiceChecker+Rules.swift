@@ -18,7 +18,7 @@ extension ServiceChecker {
 
   /// Returns the checks with the findings of `status` about the Service, its address and its pool. Findings about its
   /// advertisements, sessions and nodes are warnings, because the checks fail if none of those works.
-  mutating func addingClusterFindings(to checks: [Finding]) -> [Finding] {
+  func addingClusterFindings(to checks: [Finding]) -> [Finding] {
     let findings = clusterRules().allFindings()
     let index = CauseIndex(findings)
     let own = ownSubjects(after: checks)

@@ -7,7 +7,7 @@ import MetalLBAPI
 extension ServiceChecker {
   /// Adds a check of the speakers that the Service depends on, unless they work. That check replaces the advice of the
   /// checks that failed as a consequence.
-  mutating func addingSpeakerCheck(to checks: [Finding]) -> [Finding] {
+  func addingSpeakerCheck(to checks: [Finding]) -> [Finding] {
     let affected = checks.indices.filter { checks[$0].possibleCauses.contains(.componentNotReady) }
     let failed = affected.filter { checks[$0].state == .failed }
     if !failed.isEmpty, cluster.lacksSpeakerPods { isConverging = true }
@@ -61,7 +61,7 @@ extension ServiceChecker {
       headline: text)
   }
 
-  private mutating func unresponsiveSpeakerCheck(_ symptoms: [FindingReason], lacksReply: Bool)
+  private func unresponsiveSpeakerCheck(_ symptoms: [FindingReason], lacksReply: Bool)
     -> Finding?
   {
     let nodes = probeReport.unresponsiveNodes.sorted()

@@ -4,7 +4,9 @@ import KubernetesAPI
 import NetworkAddresses
 
 /// Runs the checks that make up a ``ServiceExplanation``.
-struct ServiceChecker {
+///
+/// This type and ``AddressChecker`` are classes, because the code that copies such large structs takes 300 kB.
+final class ServiceChecker {
   let service: ServiceObjects
   let cluster: ClusterSnapshot
   let addressChecker: AddressChecker
@@ -17,6 +19,17 @@ struct ServiceChecker {
   var isConverging = false
   /// The kube-proxy findings of `status` for all nodes. They are computed when the network checks start.
   var proxyProblems: [Finding] = []
+
+  init(
+    service: ServiceObjects, cluster: ClusterSnapshot, addressChecker: AddressChecker,
+    probeReport: ProbeReport, commands: CommandBuilder
+  ) {
+    self.service = service
+    self.cluster = cluster
+    self.addressChecker = addressChecker
+    self.probeReport = probeReport
+    self.commands = commands
+  }
 
   var formattedAddresses: String { addressChecker.addresses.map(\.description).formattedList() }
   var namespace: String { service.name.namespace }
@@ -53,7 +66,7 @@ struct ServiceChecker {
     return checks + [advertisementCheck()]
   }
 
-  mutating func run() -> [Finding] {
+  func run() -> [Finding] {
     var checks = nodeIndependentChecks()
     guard checks[0].state != .failed else { return checks }
     guard !addressChecker.addresses.isEmpty else { return addingClusterFindings(to: checks) }
@@ -73,7 +86,7 @@ struct ServiceChecker {
     return checks + [handoverCheck(), pingCheck()].compactMap(\.self)
   }
 
-  private mutating func networkChecks() -> [Finding] {
+  private func networkChecks() -> [Finding] {
     proxyProblems = rules.proxyProblems().failuresFirst
     let mayUseLayer2 = addressChecker.pool == nil || !l2Advertisements.isEmpty
     var checks: [Finding] = []
@@ -97,7 +110,7 @@ struct ServiceChecker {
     return checks
   }
 
-  private mutating func layer2Checks() -> [Finding] {
+  private func layer2Checks() -> [Finding] {
     let (nodes, eligibility) = checkEligibleNodes()
     guard nodes.state != .failed else { return [nodes, Finding(at: .owner, .skipped, "")] }
     let owners = announcements.owners(of: service)
