@@ -29,7 +29,6 @@ _KINDS += ["CustomResourceDefinition", "ServiceAccount", "ConfigMap", "Job", "Po
 # The fields that also differ between two runs of the same installer.
 _VOLATILE = re.compile(
     r"""^Secret/sh\.helm\.release
-    | ^ConfigMap/metallb-retained-addresses
     | \ \.status\b
     | \ \.metadata\.(uid|resourceVersion|generation|creationTimestamp|managedFields|ownerReferences\.\d+\.uid)
     | \ \.metadata\.annotations\.(deployment\.kubernetes\.io/revision|deprecated\.daemonset|kubectl\.kubernetes\.io/last-applied)
