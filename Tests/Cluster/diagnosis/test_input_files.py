@@ -113,7 +113,7 @@ def kubeconfig(shared_control_plane):
     api = shared_control_plane.api
     shared_control_plane.install_crds()
     api.apply(metallb_object("IPAddressPool", "gold", addresses=["192.0.2.0/28"]))
-    api.apply(metallb_object("AddressPool", "stored", protocol="layer2", addresses=["203.0.113.0/28"]))
+    api.apply(metallb_object("AddressPool", "stored", protocol="layer2", addresses=["203.0.113.0/28"], autoAssign=False))
     api.apply(new_object("v1", "Service", "web", "default", spec={"type": "LoadBalancer", "ports": [{"port": 80}]}))
     api.patch("Service", "web", "default", status={"loadBalancer": {"ingress": [{"ip": "192.0.2.3"}]}})
     with open(shared_control_plane.kubeconfig) as file:
