@@ -8,8 +8,8 @@ struct HandoverLinks: Sendable, Hashable {
   let links: [LinkAddress]
   /// The lowest Service address of each family that is outside of all ``links``.
   let routedAddresses: [IPAddress]
-  /// Whether clients can reach the node through more than one interface.
-  let isMultihomed: Bool
+  /// The number of interfaces through which clients may reach the node. This can include the bridge of its Pods.
+  let interfaceCount: Int
 
   /// Selects the links that a node uses to forward packets.
   ///
@@ -43,6 +43,6 @@ struct HandoverLinks: Sendable, Hashable {
     routedAddresses = AddressFamily.allCases.compactMap { family in
       routed.lazy.filter { $0.family == family }.min()
     }
-    isMultihomed = (node?.metadata?.interfaces ?? []).count { !$0.links.isEmpty } > 1
+    interfaceCount = (node?.metadata?.interfaces ?? []).count { !$0.links.isEmpty }
   }
 }

@@ -31,7 +31,7 @@ extension HandoverReconciler {
     var hasStrictFilter = state.withLock { $0.strictlyFilteredNetwork == network }
     do {
       counts = try await countConnections()
-      if network.isMultihomed, !hasStrictFilter {
+      if network.interfaceCount > 1, !hasStrictFilter {
         hasStrictFilter = try await nftables.run {
           try ConnectionCounter.hasStrictFilter(on: network.links)
         }
