@@ -38,6 +38,8 @@ final class ServerVerifier: Sendable {
   /// The time for which a successful verification is cached. Each verification takes milliseconds.
   private static let cacheLifetime = Duration.seconds(60)
   private static let maximumIntermediates = 10
+  /// One retry for each connection that a pool can open at the same time.
+  private static let maximumRetries = 64
 
   private let probe: ConnectionProbe
   /// The trusted certificates, or `nil` if NIOSSL verifies the chain.
@@ -98,19 +100,25 @@ final class ServerVerifier: Sendable {
 
   /// Sends a request with the client. AsyncHTTPClient exposes only the server's own certificate, so if that has no
   /// valid chain, this fetches the current intermediate certificates and tries again. Nothing was sent at that point.
+  ///
+  /// A rejected connection fails all waiting requests when it closes, including those that have tried again since its
+  /// verification. A request is therefore repeated several times, provided that the server's whole chain is valid.
   func completingChain<Response>(_ send: () async throws -> Response) async throws
     -> Response
   {
-    do {
-      return try await send()
-    } catch let error as UntrustedServerError {
-      guard case .certificates(let chain) = await probe.observe(within: nil), chain.count > 1
-      else { throw error }
-      intermediates.withLock { known in
-        let all = chain.dropFirst() + known.filter { !chain.contains($0) }
-        known = Array(all.prefix(Self.maximumIntermediates))
+    for _ in 0..<Self.maximumRetries {
+      do {
+        return try await send()
+      } catch let error as UntrustedServerError {
+        guard case .certificates(let chain) = await probe.observe(within: nil), chain.count > 1
+        else { throw error }
+        try trustStore?.verify(chain)
+        intermediates.withLock { known in
+          let all = chain.dropFirst() + known.filter { !chain.contains($0) }
+          known = Array(all.prefix(Self.maximumIntermediates))
+        }
       }
-      return try await send()
     }
+    return try await send()
   }
 }

@@ -15,7 +15,7 @@ package final class VerifyingHTTPClient: Sendable {
 
   deinit { _ = client.shutdown() }
 
-  /// Calls `request` to send one request. It is called again if the first connection was rejected before it was used.
+  /// Calls `request` to send one request. It is called again if a connection was rejected before it was used.
   package func send<Response>(_ request: (HTTPClient) async throws -> Response) async throws
     -> Response
   {

@@ -6,6 +6,7 @@ kubectl runs with the same settings. Its message proves that a case fails for th
 import concurrent.futures
 import dataclasses
 import http.client
+import itertools
 import json
 import logging
 import os
@@ -16,6 +17,7 @@ import ssl
 import struct
 import subprocess
 import threading
+import time
 
 import pytest
 
@@ -81,6 +83,19 @@ def reply(status, body=""):
         http.client.parse_headers(self.rfile)
         self.wfile.write(f"HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
         self.rfile.read()
+
+    return handle
+
+
+def closing_slowly(then):
+    """Responds to requests. Of the connections that the client closes without a request, all but the first take a second."""
+    unused = itertools.count()
+
+    def handle(self):
+        if self.rfile.peek(1):
+            then(self)
+        elif next(unused):
+            time.sleep(1)
 
     return handle
 
@@ -173,11 +188,12 @@ def socks_proxy(handle):
     return {"proxy": handle, "proxy_url": "socks5://{proxy}"}
 
 
-def accepted(name, certificate, ca="ca.crt", **options):
+RECEIVED = reply("502 Bad", "request received")
+
+
+def accepted(name, certificate, ca="ca.crt", then=RECEIVED, **options):
     """A connection that works, which the server's own error message proves."""
-    return Case(
-        name, "request received", "request received", tls(certificate, reply("502 Bad", "request received"), **options), ca=ca
-    )
+    return Case(name, "request received", "request received", tls(certificate, then, **options), ca=ca)
 
 
 TLS_1_2 = ssl.TLSVersion.TLSv1_2
@@ -241,6 +257,7 @@ CASES = [
     *[accepted(f"{key} key with TLS 1.2", key, version=TLS_1_2) for key in ["p521", "ed25519"]],
     accepted("intermediate CA in a mixed bundle", "cluster-server", "mixed.crt"),
     accepted("intermediate CA above a presented one", "sub-server", "cluster.crt"),
+    accepted("a presented intermediate CA and slow closes", "sub-server", "cluster.crt", then=closing_slowly(RECEIVED)),
     accepted("intermediate CA with name constraints", "local-server", "local.crt"),
     accepted("pinned server certificate", "server", "server.crt"),
     *[
