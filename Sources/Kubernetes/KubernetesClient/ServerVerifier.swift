@@ -38,8 +38,6 @@ final class ServerVerifier: Sendable {
   /// The time for which a successful verification is cached. Each verification takes milliseconds.
   private static let cacheLifetime = Duration.seconds(60)
   private static let maximumIntermediates = 10
-  /// One retry for each connection that a pool can open at the same time.
-  private static let maximumRetries = 64
 
   private let probe: ConnectionProbe
   /// The trusted certificates, or `nil` if NIOSSL verifies the chain.
@@ -102,11 +100,11 @@ final class ServerVerifier: Sendable {
   /// valid chain, this fetches the current intermediate certificates and tries again. Nothing was sent at that point.
   ///
   /// A rejected connection fails all waiting requests when it closes, including those that have tried again since its
-  /// verification. A request is therefore repeated several times, provided that the server's whole chain is valid.
+  /// verification. A request is therefore repeated once for each connection, provided that the whole chain is valid.
   func completingChain<Response>(_ send: () async throws -> Response) async throws
     -> Response
   {
-    for _ in 0..<Self.maximumRetries {
+    for _ in 0..<Transport.maximumConnections {
       do {
         return try await send()
       } catch let error as UntrustedServerError {

@@ -71,6 +71,8 @@ final class Transport: Sendable {
   static let maximumBodySize = 512 * 1024 * 1024
   /// The maximum size of a compressed response after decompression, in bytes. Informers read larger lists uncompressed.
   static let maximumDecompressedSize = 64 * 1024 * 1024
+  /// The number of HTTP/1 connections that a pool opens at most.
+  static let maximumConnections = 64
 
   let configuration: ClientConfiguration
   let serverURL: String
@@ -95,7 +97,7 @@ final class Transport: Sendable {
       redirectConfiguration: .disallow,
       timeout: .init(connect: .seconds(10)),
       connectionPool: .init(idleTimeout: .seconds(60)))
-    options.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
+    options.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = Self.maximumConnections
     // A command has no fallback to an uncompressed response.
     let limit = configuration.isAttended ? Self.maximumBodySize : Self.maximumDecompressedSize
     options.decompression = .enabled(limit: .size(limit))

@@ -7,7 +7,7 @@ package import KubernetesAPI
 package struct FailedNodes: Sendable {
   /// Kubernetes takes up to a minute to remove the Pods of a deleted Node, and ``proxyDelay`` follows.
   package static let holdTime = Duration.seconds(120)
-  /// How long kube-proxy may use an endpoint after its removal. It takes a second, and much longer with many Services.
+  /// The time for which kube-proxy may use a removed endpoint. It needs a second, and much longer with many Services.
   package static let proxyDelay = Duration.seconds(30)
 
   private var lastMissing: [String: ContinuousClock.Instant] = [:]
