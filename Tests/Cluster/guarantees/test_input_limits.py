@@ -20,7 +20,7 @@ import pytest
 
 from harness import NAMESPACE
 from harness.api import metallb_object
-from harness.commands import attempt
+from harness.commands import attempt, run
 from harness.control_plane import free_ports
 from harness.limits import caps
 from harness.waiting import wait_until
@@ -127,6 +127,11 @@ def test_a_response_above_512_mib_is_rejected(tmp_path):
         assert f"larger than {512 * MIB} bytes" in capped(READ_CLUSTER, tmp_path, mebibytes=2048).stderr
 
 
+def queued_bytes(port):
+    sockets = run(f"ss -Htn state established 'sport = :{port} or dport = :{port}'").splitlines()
+    return sum(int(size) for line in sockets for size in line.split()[:2])
+
+
 @pytest.mark.release
 def test_the_servers_of_the_controller_limit_requests_and_connections(isolation, control_plane):
     control_plane.install_crds()
@@ -153,6 +158,9 @@ def test_the_servers_of_the_controller_limit_requests_and_connections(isolation,
         clients = [socket.create_connection(("127.0.0.1", webhook_port)) for _ in range(13)]
         clients = [stack.enter_context(context.wrap_socket(client, server_hostname="127.0.0.1")) for client in clients]
         for client in clients:
+            # Two requests that the server is reading at the same time could both be rejected.
+            if client is clients[-1]:
+                wait_until(lambda: queued_bytes(webhook_port) == 0, "the server has read twelve requests")
             with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
                 client.sendall(head.encode().ljust(16 * MIB))
         statuses = [client.recv(12)[9:] for client in clients]
