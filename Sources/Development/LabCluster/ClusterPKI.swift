@@ -8,7 +8,7 @@ internal import Timekeeping
 ///
 /// | File | |
 /// |---|---|
-/// | `ca.crt` | the cluster's CA, whose key is discarded. As under a company PKI, it is an intermediate CA, and its root is in no bundle |
+/// | `ca.crt` | the cluster's CA, whose key is discarded. By default, it is an intermediate CA whose root is in no bundle, as under a company PKI |
 /// | `NAME.crt`, `NAME.key` | the certificate and key of the API server and of each account |
 /// | `NAME.conf` | a self-contained kubeconfig |
 /// | `accounts.key`, `accounts.pub` | the key pair that signs service account tokens |
@@ -27,19 +27,26 @@ package struct ClusterPKI: Sendable {
   ///   - server: The URL of the API server. Its certificate includes the host names `kubernetes.default.svc` and
   ///     `localhost`.
   ///   - addresses: The IP addresses of the API server.
-  package init(directory: String, server: String, addresses: [IPAddress]) throws {
+  ///   - isSelfSigned: Whether the CA is a root CA.
+  package init(
+    directory: String, server: String, addresses: [IPAddress], isSelfSigned: Bool = false
+  ) throws {
     self.directory = directory
     try LabFiles.makeDirectory(directory, mode: 0o700)
     let now = TimeSource.system.timeSinceEpoch.components.seconds
     validity = now - 3600..<now + Self.certificateLifetimeSeconds
     caKey = try PrivateKey.generateP256()
-    let rootKey = try PrivateKey.generateP256()
-    let root = try CertificateTemplate(
-      .authority, CertificateSubject(commonName: "company"), validity: validity
-    ).selfSigned(with: rootKey)
-    caCertificate = try CertificateTemplate(
-      .authority, CertificateSubject(commonName: "lab"), validity: validity
-    ).issue(for: caKey, issuer: root, issuerKey: rootKey)
+    let authority = CertificateTemplate(
+      .authority, CertificateSubject(commonName: "lab"), validity: validity)
+    if isSelfSigned {
+      caCertificate = try authority.selfSigned(with: caKey)
+    } else {
+      let rootKey = try PrivateKey.generateP256()
+      let root = try CertificateTemplate(
+        .authority, CertificateSubject(commonName: "company"), validity: validity
+      ).selfSigned(with: rootKey)
+      caCertificate = try authority.issue(for: caKey, issuer: root, issuerKey: rootKey)
+    }
     self.server = server
     try LabFiles.write(caCertificate.pem, to: "\(directory)/ca.crt")
     var template = CertificateTemplate(

@@ -106,6 +106,8 @@ struct LabOptions: ParsableArguments {
       ] + (upstream.map { [LabImages.upstreamArchive(from: $0)] } ?? []))
     if let previous {
       cluster.images.append(LabImages.previousArchive(metallb: try LabFiles.resolve(previous)))
+      // An older release may not trust an intermediate CA.
+      cluster.hasSelfSignedCA = true
     }
     cluster.proxyMode =
       if let proxy { proxy } else { try await cluster.binaries.defaultProxyMode() }

@@ -15,7 +15,7 @@ import unittest.mock
 from collections.abc import Callable, Collection, Iterator
 from typing import Any, Self, TypeVar
 
-from harness import IMAGE_ARCHIVE, NAMESPACE, PREVIOUS_BINARY, ROOT, UPSTREAM
+from harness import IMAGE_ARCHIVE, NAMESPACE, ROOT, UPSTREAM
 from harness.aliases import Argument, Command, JSONObject
 from harness.api import API
 from harness.commands import Background, attempt, is_isolated, network_namespace, run
@@ -60,7 +60,6 @@ class Lab(contextlib.AbstractContextManager):
         command += ["--kubernetes", ROOT / ".build/kubernetes/bin"]
         command += ["--image", f"localhost/metallb:v{OLDER_MANIFEST_VERSION}"]
         command += ["--upstream", UPSTREAM] if UPSTREAM else []
-        command += ["--previous", PREVIOUS_BINARY] if PREVIOUS_BINARY else []
         # These settings reduce the CPU time that Kubernetes spends in Go's garbage collector and scheduler.
         self._process = Background(command, env={"GOGC": 300, "GOMAXPROCS": 1})
         try:

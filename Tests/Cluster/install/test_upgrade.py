@@ -18,7 +18,11 @@ OLDER_MANIFEST = pytest.param(
 OLDER_BINARY = pytest.param(
     [PREVIOUS_BINARY, "render", "install", "--image", "localhost/metallb:previous"],
     id="older-binary",
-    marks=[pytest.mark.release, pytest.mark.skipif(not PREVIOUS_BINARY, reason="needs METALLB_PREVIOUS_BINARY")],
+    marks=[
+        pytest.mark.release,
+        pytest.mark.lab(arguments=("--previous", str(PREVIOUS_BINARY))),
+        pytest.mark.skipif(not PREVIOUS_BINARY, reason="needs METALLB_PREVIOUS_BINARY"),
+    ],
 )
 
 
