@@ -18,7 +18,7 @@ import statistics
 import time
 
 from bulk import store_services
-from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock, publish, start_control_plane, write_results
+from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock, start_control_plane, write_results
 from harness import BINARIES, NAMESPACE, ROOT, UPSTREAM
 from harness.api import new_object
 from harness.commands import run
@@ -396,7 +396,7 @@ def parse_options():
         metavar="COUNT",
         help="the numbers of Services; only the largest also gets the other changes (default: 10 1000 3000)",
     )
-    parser.add_argument("--record", action="store_true", help=f'publish the results of "{OURS}" and of upstream in the guide')
+    parser.add_argument("--samples", action="store_true", help="print the value of each round instead of a table")
     result = parser.parse_args()
     if not all(os.path.isfile(build.partition("=")[2]) for build in result.builds):
         parser.error("each build must be given as NAME=PATH, with the path of a metallb binary")
@@ -409,9 +409,10 @@ def main():
     if "sizes" in options.parts:
         compare_sizes()
     for part, table in tables.items():
-        table.print_table(part)
-        if options.record:
-            publish(f"changes-{part}", table)
+        if options.samples:
+            table.print_samples()
+        else:
+            table.print_table(part)
 
 
 options = parse_options()

@@ -7,7 +7,7 @@ import statistics
 import sys
 import time
 
-from harness import NAMESPACE, ROOT, UPSTREAM, guide
+from harness import NAMESPACE, UPSTREAM, guide
 from harness.commands import run
 from harness.control_plane import ControlPlane
 from harness.installation import Installation
@@ -59,19 +59,9 @@ def private_mebibytes(process):
 
 
 def write_results(file, results):
-    # A round that timed out is stored as null, and each list of values takes one line.
-    text = json.dumps(results, indent=2).replace("Infinity", "null")
+    # Each list of values takes one line.
+    text = json.dumps(results, indent=2)
     file.write_text(re.sub(r"\[\n[^]]*]", lambda match: json.dumps(json.loads(match[0])), text) + "\n")
-
-
-def publish(benchmark, table, names=(OURS, THEIRS)):
-    """Replaces the published values that a Comparison has measured for these builds, and keeps all others."""
-    file = ROOT / "Benchmarks/results.json"
-    results = json.loads(file.read_text())
-    for row, samples in table.rows.items():
-        if published := {name: samples[name] for name in names if name in samples}:
-            results["benchmarks"].setdefault(benchmark, {}).setdefault(row, {}).update(published)
-    write_results(file, results)
 
 
 class Comparison:

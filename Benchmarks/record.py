@@ -91,16 +91,16 @@ def workload(name, count):
     return samples(f"{BINARIES}/workload-benchmark", name, "--samples", count, f"--rounds={options.rounds}")
 
 
-def memory(*arguments):
-    return samples(sys.executable, "Benchmarks/memory.py", "--samples", *arguments)
+def script(name: str, *arguments: str, rounds: int | None = None) -> list[list[str]]:
+    return samples(sys.executable, f"Benchmarks/{name}.py", "--samples", f"--rounds={rounds or options.rounds}", *arguments)
 
 
 def burst():
     """Runs all rounds at the same time, each on its own control plane, because most of a round is waiting."""
-    arguments = ["--parts=burst", "--rounds=1", *(["--burst-services=300"] if options.smoke else [])]
+    arguments = ["--parts=burst", *(["--burst-services=300"] if options.smoke else [])]
     builds = BUILDS * options.rounds
     with concurrent.futures.ThreadPoolExecutor(len(builds)) as pool:
-        for result in pool.map(lambda build: memory(build, *arguments), builds):
+        for result in pool.map(lambda build: script("memory", build, *arguments, rounds=1), builds):
             yield from result
 
 
@@ -136,12 +136,10 @@ def speaker_restarts(installation, services):
             yield f"{mode}, all speakers restart and are killed: failed connections", len(requests.failures())
 
 
-def node_failures(lab, address):
-    with faults.isolated(lab, node := lab.wait_for_default_owner(address)):
-        yield "The owner crashes: seconds until another node has the address", round(lab.seconds_until_move(address, node), 2)
+def owner_shutdown(lab, address):
     lab.api.patch("Service", "web", spec={"externalTrafficPolicy": "Local"})
     time.sleep(10)
-    lab.wait_for_default_owner(address)
+    node = lab.wait_for_default_owner(address)
     with Requests([address], connect_timeout=0.5, timeout=0.5) as requests, faults.shut_down(lab, node):
         requests.wait_for_recovery(120)
         yield "Policy Local, the owner's kubelet and containers stop: seconds of failed connections", round(requests.outage(), 2)
@@ -149,17 +147,21 @@ def node_failures(lab, address):
 
 def failover(installation, services):
     yield from speaker_restarts(installation, services)
-    yield from node_failures(installation.lab, services.address)
+    yield from owner_shutdown(installation.lab, services.address)
 
 
 BENCHMARKS = {
     "size": size,
     "rest": rest,
     "speaker": lambda: workload("speaker", 5000),
-    "nodes": lambda: memory(*BUILDS, f"--rounds={options.rounds}", "--parts", "limits", "nodes"),
+    "nodes": lambda: script("memory", *BUILDS, "--parts", "limits", "nodes"),
     "burst": burst,
     "installation": lambda: on_labs(installation_memory),
     "failover": lambda: on_labs(failover),
+    "recovery": lambda: script("recovery"),
+    "changes-services": lambda: script("changes", "--parts=services"),
+    "changes-others": lambda: script("changes", "--parts=others"),
+    "changes-sizes": lambda: script("changes", "--parts=sizes", *(["--sizes=10"] if options.smoke else [])),
     "backlog": lambda: workload("backlog", 2000),
     "bgp-services": lambda: workload("bgp-services", 1000),
     "bgp": lambda: workload("bgp", 100_000),
@@ -226,9 +228,7 @@ parser.add_argument(
     metavar="TEXT",
     help="description of upstream's build (default: the name of its directory)",
 )
-parser.add_argument(
-    "--rounds", type=int, default=3, help="number of rounds of speaker, nodes, burst, backlog, bgp-services and bgp (default: 3)"
-)
+parser.add_argument("--rounds", type=int, default=3, help="number of rounds of the benchmarks that have several (default: 3)")
 parser.add_argument(
     "--smoke", action="store_true", help="test the benchmarks with small sizes, and write to .build/smoke-results.json"
 )

@@ -15,7 +15,7 @@ import socket
 import time
 from collections.abc import Iterator
 
-from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock, publish
+from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock
 from harness import BINARIES, NAMESPACE, ROOT, UPSTREAM, faults, reports
 from harness.api import condition, metallb_object, new_object
 from harness.commands import run
@@ -220,12 +220,13 @@ PARTS = ["replacement", "rest", "update", "crash", "shutdown", "bypass"]
 parser = argparse.ArgumentParser(prog="hack/bench recovery", description=__doc__)
 parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS, help="the parts to run (default: all)")
 parser.add_argument("--rounds", type=int, default=3, help="the number of rounds (default: %(default)s)")
-parser.add_argument("--record", action="store_true", help="publish the results in the guide")
+parser.add_argument("--samples", action="store_true", help="print the value of each round instead of a table")
 options = parser.parse_args()
 table = Comparison([f"{OURS}={BINARIES}/metallb"] + ([f"{THEIRS}={UPSTREAM}"] if UPSTREAM else []))
 for name in table.paths:
     for row, value in measure(name):
         table.add(name, row, round(value, 2))
-table.print_table("recovery")
-if options.record:
-    publish("recovery", table)
+if options.samples:
+    table.print_samples()
+else:
+    table.print_table("recovery")
