@@ -50,7 +50,10 @@ struct LabOptions: ParsableArguments {
 
   @Option(
     help: .init(
-      "An older metallb executable, to test upgrades. It is imported as \(LabImages.previous).",
+      """
+      An older metallb executable, to test upgrades. It is imported as \(LabImages.previous), and the cluster \
+      gets a root CA instead of an intermediate one.
+      """,
       valueName: "file"))
   var previous: String?
 

@@ -157,12 +157,13 @@ def test_the_servers_of_the_controller_limit_requests_and_connections(isolation,
         head = f"POST /convert HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: {16 * MIB}\r\n\r\n"
         clients = [socket.create_connection(("127.0.0.1", webhook_port)) for _ in range(13)]
         clients = [stack.enter_context(context.wrap_socket(client, server_hostname="127.0.0.1")) for client in clients]
-        for client in clients:
-            # Two requests that the server is reading at the same time could both be rejected.
-            if client is clients[-1]:
-                wait_until(lambda: queued_bytes(webhook_port) == 0, "the server has read twelve requests")
-            with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
-                client.sendall(head.encode().ljust(16 * MIB))
+        request = head.encode().ljust(16 * MIB)
+        for client in clients[:12]:
+            client.sendall(request)
+        # Two requests that the server is reading at the same time could both be rejected.
+        wait_until(lambda: queued_bytes(webhook_port) == 0, "the server has read twelve requests")
+        with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
+            clients[12].sendall(request)
         statuses = [client.recv(12)[9:] for client in clients]
         assert sorted(statuses) == [b"408"] * 12 + [b"503"]
     resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
