@@ -21,7 +21,7 @@ from bulk import store_services
 from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock, start_control_plane, write_results
 from harness import BINARIES, NAMESPACE, ROOT, UPSTREAM
 from harness.api import new_object
-from harness.commands import run
+from harness.commands import CommandError, run
 from harness.installation import Installation
 from harness.lab import ROUTED, Lab, LabOptions
 from harness.speakers import POOL, SpeakerNetwork, component_environment, find_owners, node_address, service_address
@@ -284,6 +284,20 @@ def compare_labs(parts):
 # Without kube-proxy
 
 
+def wait_for_last_gratuitous_arp(network: SpeakerNetwork) -> None:
+    """With many addresses, the repetitions go on for up to a minute. They must not count as the speaker's usage at rest."""
+
+    def count() -> float:
+        return sum(map(float, re.findall(r"^metallb_layer2_gratuitous_sent\S* (\S+)", network.metrics(1), re.MULTILINE)))
+
+    def has_finished() -> bool:
+        before = count()
+        time.sleep(2)
+        return 0 < before == count()
+
+    wait_until(has_finished, "the speaker has sent its last gratuitous ARP", timeout=300, interval=0, tolerating=CommandError)
+
+
 def measure_size(network, size, path, rounds):
     plane = network.plane
     api = plane.api
@@ -334,6 +348,7 @@ def measure_size(network, size, path, rounds):
             stack.enter_context(api.applied(network.webhook_configuration(4)))
         wait_until(lambda: all(find_owners([service_address(size - 1)], 0.2).values()), "the speaker announces")
         network.wait_for_statuses(speaker, "ServiceL2Status", size, timeout=300)
+        wait_for_last_gratuitous_arp(network)
         time.sleep(max(0, start + STARTUP_SECONDS - 3 - time.monotonic()))
         meter = Meter(pids, rest_seconds=6)
         service_lifetime()  # The first change runs code for the first time.
@@ -409,10 +424,7 @@ def main():
     if "sizes" in options.parts:
         compare_sizes()
     for part, table in tables.items():
-        if options.samples:
-            table.print_samples()
-        else:
-            table.print_table(part)
+        table.report(part, as_samples=options.samples)
 
 
 options = parse_options()

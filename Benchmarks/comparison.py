@@ -81,8 +81,11 @@ class Comparison:
         print(f"{name}: {row}: {value:.2f}", file=sys.stderr, flush=True)
         self.rows.setdefault(row, {}).setdefault(name, []).append(value)
 
-    def print_samples(self):
-        """Prints the name of the build, the row and the value of each round, separated by tabs."""
+    def report(self, title: str, as_samples: bool) -> None:
+        """Prints the table, or the name of the build, the row and the value of each round, separated by tabs."""
+        if not as_samples:
+            self.print_table(title)
+            return
         for row, builds in self.rows.items():
             for name, values in builds.items():
                 for value in values:

@@ -108,7 +108,9 @@ def evictions(network, path):
 
 
 def threads(network, path):
-    with SmallCluster(network, path) as cluster, network.start_speaker(path, 1, wrapper=many_cores(384)) as speaker:
+    # Since version 1.25, Go counts the cores again from another thread, which would see their real number.
+    wrapper = ["env", "GODEBUG=updatemaxprocs=0", *many_cores(384)]
+    with SmallCluster(network, path) as cluster, network.start_speaker(path, 1, wrapper=wrapper) as speaker:
         cluster.wait_for_speaker(speaker)
         wait_for_metrics(network)
         return {
@@ -164,7 +166,4 @@ options = parser.parse_args()
 results = Comparison(options.builds)
 for part in options.parts:
     PARTS[part](results)
-if options.samples:
-    results.print_samples()
-else:
-    results.print_table(f"Median of {options.rounds} rounds")
+results.report(f"Median of {options.rounds} rounds", as_samples=options.samples)

@@ -1,7 +1,7 @@
 """Measures the published comparison with upstream, and saves the result of every round in Benchmarks/results.json.
 
 Run it with `hack/bench record`, on an idle machine and with METALLB_UPSTREAM set. The file is saved after each benchmark. Its other
-benchmarks are kept only if they were measured on the same day with the same versions.
+benchmarks are kept only if they were measured on the same day with the same versions and product code.
 """
 
 import argparse
@@ -154,7 +154,8 @@ BENCHMARKS = {
     "size": size,
     "rest": rest,
     "speaker": lambda: workload("speaker", 5000),
-    "nodes": lambda: script("memory", *BUILDS, "--parts", "limits", "nodes"),
+    "limits": lambda: script("memory", *BUILDS, "--parts=limits"),
+    "nodes": lambda: script("memory", *BUILDS, "--parts=nodes"),
     "burst": burst,
     "installation": lambda: on_labs(installation_memory),
     "failover": lambda: on_labs(failover),
@@ -172,6 +173,7 @@ def describe_environment():
     return {
         "date": time.strftime("%F"),
         "version": output(f"{BINARIES}/metallb", "--version"),
+        "commit": output("git", "log", "-1", "--format=%h", "Sources", "Package.resolved", ":!Sources/Development"),
         "upstream": options.upstream_name,
         "kubernetes": output("kube-apiserver", "--version").split()[-1],
         "bird": run("bird --version 2>&1").split()[-1],

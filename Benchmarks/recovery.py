@@ -226,7 +226,4 @@ table = Comparison([f"{OURS}={BINARIES}/metallb"] + ([f"{THEIRS}={UPSTREAM}"] if
 for name in table.paths:
     for row, value in measure(name):
         table.add(name, row, round(value, 2))
-if options.samples:
-    table.print_samples()
-else:
-    table.print_table("recovery")
+table.report("recovery", as_samples=options.samples)
