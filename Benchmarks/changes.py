@@ -288,7 +288,7 @@ def wait_for_last_gratuitous_arp(network: SpeakerNetwork) -> None:
     """With many addresses, the repetitions go on for up to a minute. They must not count as the speaker's usage at rest."""
 
     def count() -> float:
-        return sum(map(float, re.findall(r"^metallb_layer2_gratuitous_sent\S* (\S+)", network.metrics(1), re.MULTILINE)))
+        return network.metric(1, "metallb_layer2_gratuitous_sent")
 
     def has_finished() -> bool:
         before = count()

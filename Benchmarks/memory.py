@@ -108,9 +108,7 @@ def evictions(network, path):
 
 
 def threads(network, path):
-    # Since version 1.25, Go counts the cores again from another thread, which would see their real number.
-    wrapper = ["env", "GODEBUG=updatemaxprocs=0", *many_cores(384)]
-    with SmallCluster(network, path) as cluster, network.start_speaker(path, 1, wrapper=wrapper) as speaker:
+    with SmallCluster(network, path) as cluster, network.start_speaker(path, 1, wrapper=many_cores(384)) as speaker:
         cluster.wait_for_speaker(speaker)
         wait_for_metrics(network)
         return {

@@ -77,8 +77,7 @@ def serving(server):
 
 
 def metric(network, name):
-    match = re.search(rf"^metallb_memberlist_{re.escape(name)} (\S+)", network.metrics(1), re.MULTILINE)
-    return float(match[1]) if match else 0
+    return network.metric(1, f"metallb_memberlist_{name}")
 
 
 def test_a_speaker_limits_gossip_over_tcp(network):

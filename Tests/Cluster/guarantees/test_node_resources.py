@@ -32,7 +32,7 @@ def provoke_arp_replies(cluster):
     owned = [address for address, nodes in find_owners(cluster.addresses, wait=0.1).items() if 1 in nodes]
     for _ in range(10):
         find_owners(owned[:1] * 200, wait=0.05)
-    return sum(map(float, re.findall(r"^metallb_layer2_responses_sent\S* (\S+)", cluster.network.metrics(1), re.MULTILINE)))
+    return cluster.network.metric(1, "metallb_layer2_responses_sent")
 
 
 @pytest.mark.ci

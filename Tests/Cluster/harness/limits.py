@@ -88,4 +88,6 @@ def many_cores(count: int) -> list[str]:
     """Returns a wrapper for a process in its own mount namespace, to which sysfs and sched_getaffinity(2) report `count` cores."""
     script = f'echo 0-{count - 1} >cores; for name in online possible; do mount --bind cores /sys/devices/system/cpu/$name; done; exec "$@"'
     injection = f"--inject=sched_getaffinity:retval={count // 8}:poke_exit=@arg3={'ff' * (count // 8)}"
-    return ["sh", "-ec", script, "sh", "strace", "--daemonize", "--output=/dev/null", "--trace=sched_getaffinity", injection]
+    strace = ["strace", "--daemonize", "--output=/dev/null", "--trace=sched_getaffinity", injection]
+    # Since version 1.25, Go counts the cores again from another thread, which would see their real number.
+    return ["sh", "-ec", script, "sh", "env", "GODEBUG=updatemaxprocs=0", *strace]

@@ -190,6 +190,10 @@ class SpeakerNetwork:
         url = f"https://{node_address(node)}:{METRICS_PORT}/metrics"
         return run(["curl", "-fsSk", "--compressed", "--max-time", 10, "--header", "Authorization: Bearer admin", url])
 
+    def metric(self, node: int, name: str) -> float:
+        """Returns the sum of a metric's series. If `name` ends with a complete set of labels, it selects one series."""
+        return sum(map(float, re.findall(rf"^{re.escape(name)}(?:{{.*}})? (\S+)", self.metrics(node), re.MULTILINE)))
+
     def probe(self, node: int, path: str, timeout: float = 1) -> str:
         """Requests /healthz or /readyz, by default with the kubelet's timeout. Raises CommandError if that fails."""
         return on(f"n{node}", f"curl -fsS --max-time {timeout} --write-out %{{http_code}} http://127.0.0.1:17472{path}")
