@@ -24,8 +24,7 @@ struct ServerNameError: PlainTextError {
 
 /// Verifies the server's certificate after the TLS handshake, and before a connection gets any request.
 ///
-/// The verifier always checks the name. NIOSSL verifies the chain, but only up to a self-signed root. If the CA bundle
-/// has any other certificate, such as an intermediate CA, the verifier therefore checks the chain too.
+/// The verifier always checks the name. It also checks the chain if NIOSSL cannot, as with an intermediate CA or a renewed root.
 final class ServerVerifier: Sendable {
   private final class FrameDiscarder: ChannelInboundHandler {
     typealias InboundIn = HTTP2Frame
@@ -55,7 +54,7 @@ final class ServerVerifier: Sendable {
     else { return nil }
     let store = TrustStore(tls)
     self.probe = probe
-    trustStore = store.hasOnlyRoots ? nil : store
+    trustStore = store.suitsNIOSSL ? nil : store
     options.tlsConfiguration?.certificateVerification =
       trustStore == nil ? .noHostnameVerification : .none
     options.http1_1ConnectionDebugInitializer = verifying(

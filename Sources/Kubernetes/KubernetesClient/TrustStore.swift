@@ -33,18 +33,28 @@ struct TrustStore: Sendable {
   ]
 
   private var anchors: [NIOSSLCertificate]
+  /// The number of anchors that are not the system's.
+  private var configuredCount = 0
 
   /// - Parameter tls: A client's configuration, or `nil` for the system's CAs.
   init(_ tls: TLSConfiguration?) {
     if case .certificates(let bundle)? = tls?.trustRoots {
-      anchors = bundle
+      (anchors, configuredCount) = (bundle, bundle.count)
     } else {
       anchors = Self.systemFiles.flatMap { (try? NIOSSLCertificate.fromPEMFile($0)) ?? [] }
     }
-    for case .certificates(let added) in tls?.additionalTrustRoots ?? [] { anchors += added }
+    for case .certificates(let added) in tls?.additionalTrustRoots ?? [] {
+      anchors += added
+      configuredCount += added.count
+    }
   }
 
-  var hasOnlyRoots: Bool { anchors.allSatisfy { $0.subjectName == $0.issuerName } }
+  /// Whether NIOSSL can verify chains. It needs a self-signed root, and it stops at the first anchor with the issuer's
+  /// name even if that has expired. A bundle of several CAs can have a valid alternative to any of them.
+  var suitsNIOSSL: Bool {
+    configuredCount <= 1 && anchors.allSatisfy { $0.subjectName == $0.issuerName }
+      && Set(anchors.map(\.subjectName)).count == Set(anchors).count
+  }
 
   /// Verifies a server's certificates, leaf first, but not their names.
   func verify(_ presented: [NIOSSLCertificate]) throws(UntrustedServerError) {
@@ -55,10 +65,14 @@ struct TrustStore: Sendable {
     guard let chain = try? presented.map({ try Certificate(der: $0.toDERBytes()) }),
       let leaf = chain.first
     else { throw UntrustedServerError(plainDescription: "cannot parse the server's certificates") }
+    let now = TimeSource.systemTime().components.seconds
+    func verify(with anchors: [Certificate]) throws(CertificateChainError) {
+      try leaf.verifyAsServer(intermediates: chain.dropFirst(), anchors: anchors, at: now)
+    }
+    // OpenSSL also stops at an expired anchor, so the other anchors serve only to explain a failure.
+    if (try? verify(with: candidates.filter { $0.validity.contains(now) })) != nil { return }
     do {
-      try leaf.verifyAsServer(
-        intermediates: chain.dropFirst(), anchors: candidates,
-        at: TimeSource.systemTime().components.seconds)
+      try verify(with: candidates)
     } catch {
       throw UntrustedServerError(error, leaf: leaf, anchors: candidates)
     }

@@ -23,6 +23,7 @@ import pytest
 
 from diagnosis.test_kubectl_connection import CERTIFICATE, CERTIFICATES, PLUGIN, ProxyHandler, plugin, serve
 from harness.commands import Background, run
+from harness.waiting import wait_until
 
 # Before OpenSSL 3.4, only "openssl ca" can set the dates of a certificate.
 INVALID_CERTIFICATES = r"""
@@ -72,6 +73,14 @@ cat stale.crt >>stale-server.crt
 new misnamed -CA cluster.crt -CAkey cluster.key -addext subjectAltName=DNS:elsewhere.test
 cat sibling.crt ca.crt >>sibling-server.crt
 cat other-ca.crt old.crt cluster.crt >mixed.crt
+# Each bundle lists an expired root before a certificate that makes its key valid again.
+openssl req -x509 -key expired-ca.key -subj /CN=expired-ca | cat expired-ca.crt - >renewed-root.crt
+cat expired-ca.crt ca.crt >cross-signing-root.crt
+openssl req -x509 -key expired-ca.key -subj /CN=expired-ca -CA ca.crt -CAkey ca.key | cat orphan.crt - >cross-signed.crt
+cp orphan.key cross-signed.key
+dated future-ca 2090 2091 "-selfsign -keyfile future-ca.key" -addext basicConstraints=CA:TRUE
+server_of future-ca
+openssl req -x509 -key future-ca.key -subj /CN=future-ca | cat future-ca.crt - >early-root.crt
 """
 DNS_SERVER = "127.0.53.1"
 DROP = "ip link set lo up; nft 'add table t; add chain t c { type filter hook input priority 0; policy drop; }'"
@@ -259,6 +268,9 @@ CASES = [
     accepted("intermediate CA above a presented one", "sub-server", "cluster.crt"),
     accepted("a presented intermediate CA and slow closes", "sub-server", "cluster.crt", then=closing_slowly(RECEIVED)),
     accepted("intermediate CA with name constraints", "local-server", "local.crt"),
+    accepted("expired root before its renewal", "orphan", "renewed-root.crt"),
+    accepted("an expired root before its cross-signer", "cross-signed", "cross-signing-root.crt"),
+    accepted("a future root before the current one", "future-ca-server", "early-root.crt"),
     accepted("pinned server certificate", "server", "server.crt"),
     *[
         Case(f"intermediate CA and {name}", kubectl, metallb, tls(certificate), ca=f"{ca}.crt")
@@ -423,14 +435,40 @@ def test_error_names_the_cause(case, files):
         assert name == "kubectl" or not re.search("s3cret|NIO|unknown error", text), name
 
 
+def start_controller(files, port, authority):
+    entries = {"cluster": {"server": f"https://127.0.0.1:{port}", "certificate-authority": authority}}
+    entries["context"] = {"cluster": "main"}
+    config = {f"{kind}s": [{"name": "main", kind: entry}] for kind, entry in entries.items()}
+    (files / "config").write_text(json.dumps(config | {"current-context": "main"}))
+    return Background(CLIENTS["controller"], env={"KUBECONFIG": files / "config"})
+
+
 @pytest.mark.ci
 def test_a_running_component_accepts_a_renewed_intermediate_ca(files):
     with serve("127.0.0.1", handler(tls("stale-server", reply("502 Bad", "request received"))), files=files) as (_, port):
-        entries = {"cluster": {"server": f"https://127.0.0.1:{port}", "certificate-authority": "cluster.crt"}}
-        entries["context"] = {"cluster": "main"}
-        config = {f"{kind}s": [{"name": "main", kind: entry}] for kind, entry in entries.items()}
-        (files / "config").write_text(json.dumps(config | {"current-context": "main"}))
-        with Background(CLIENTS["controller"], env={"KUBECONFIG": files / "config"}) as controller:
+        with start_controller(files, port, "cluster.crt") as controller:
             controller.wait_for_output("has expired")
             (files / "renewed-server.crt").replace(files / "stale-server.crt")
             controller.wait_for_output("request received", timeout=30)
+
+
+@pytest.mark.release
+def test_a_running_component_connects_after_the_first_of_two_roots_has_expired(files):
+    expiry = int(time.time()) + 10
+    script = """
+        openssl req -new -key ca.key -subj /CN=ca -out request -addext basicConstraints=CA:TRUE
+        openssl ca -batch -notext -config ca.conf -outdir . -selfsign -keyfile ca.key -in request -out expiring.crt -enddate $END
+        cat ca.crt >>expiring.crt"""
+    run(script, cwd=files, env={"END": time.strftime("%Y%m%d%H%M%SZ", time.gmtime(expiry))})
+    request_times = []
+
+    def record(self):
+        if self.rfile.peek(1):
+            request_times.append(time.time())
+            RECEIVED(self)
+
+    with serve("127.0.0.1", handler(tls(then=record)), files=files) as (_, port):
+        with start_controller(files, port, "expiring.crt") as controller:
+            wait_until(lambda: max(request_times, default=0) > expiry + 1, "a request arrives after the expiry", 90)
+            assert request_times[0] < expiry
+            assert "expired" not in controller.output
