@@ -5,38 +5,47 @@ package import NetworkAddresses
 /// An entry in the retention ConfigMap, where the controller records the addresses that Services have released.
 ///
 /// The key is `NAMESPACE.NAME`. The value lists the Service's entries, separated by `;`. An entry has the form
-/// `ADDRESS[,ADDRESS…][ TIME][ preferred]`, such as `192.0.2.1,2001:db8::1 2026-01-31T23:59:59Z preferred`.
+/// `ADDRESS[,ADDRESS…][ TIME][ KIND]`, such as `192.0.2.1,2001:db8::1 2026-01-31T23:59:59Z preferred`.
 ///
 /// `TIME` is the time of the release. An entry without it describes a Service that existed when the entry was written.
 /// If that Service does not exist when the entry is read, its addresses count as just released.
 package struct RetainedAddresses: Sendable, Hashable {
   /// The name of the ConfigMap, in MetalLB's namespace.
   package static let configMapName = IPAddressPool.retentionConfigMapName
-  private static let preferenceMarker: Substring = "preferred"
+
+  /// The claim that a Service has on the addresses. The raw value is the last word of an entry.
+  package enum Kind: Substring, Sendable {
+    /// Other Services cannot get the addresses if the pool sets `retainFor`. Without a time, the entry also counts as
+    /// ``restored``, because backups have that form.
+    case retained = ""
+    /// The Service gets the addresses back if a new Service would get a pool of the same rank.
+    case preferred
+    /// The addresses come from a backup, so the Service gets them back from any pool that it may use.
+    case restored
+  }
 
   package var service: NamespacedName
   package var addresses: [IPAddress]
   /// When the addresses were released, or `nil` if the Service still had them when the entry was written.
   package var retainedSince: Timestamp?
-  /// Whether other Services can get the addresses even if the pool sets `retainFor`.
-  package var isPreference: Bool
+  package var kind: Kind
 
   package init(
     service: NamespacedName, addresses: [IPAddress], retainedSince: Timestamp?,
-    isPreference: Bool = false
+    kind: Kind = .retained
   ) {
     self.service = service
     self.addresses = addresses
     self.retainedSince = retainedSince
-    self.isPreference = isPreference
+    self.kind = kind
   }
 
   /// Parses an entry. Returns `nil` if it is malformed.
   private init?(key: String, value: Substring) {
     let names = key.split(separator: ".")
     var values = value.split(separator: " ")
-    isPreference = values.last == Self.preferenceMarker
-    if isPreference { values.removeLast() }
+    kind = values.last.flatMap(Kind.init(rawValue:)) ?? .retained
+    if kind != .retained { values.removeLast() }
     guard names.count == 2, 1...2 ~= values.count,
       let addresses = [IPAddress](commaSeparated: values[0])
     else { return nil }
@@ -74,7 +83,7 @@ package struct RetainedAddresses: Sendable, Hashable {
     if let time = retainedSince {
       text += " " + (time == Timestamp(seconds: time.seconds) ? time.rfc3339 : time.rfc3339Micro)
     }
-    return isPreference ? "\(text) \(Self.preferenceMarker)" : text
+    return kind == .retained ? text : "\(text) \(kind.rawValue)"
   }
 }
 

@@ -33,7 +33,7 @@ package enum AllocationError: Error, Hashable {
   /// An additional address was requested, but the Service has no assignment that can be extended.
   case nothingToExtend
   /// The Service would get other addresses than with the annotation that this annotation or label stands for.
-  case misspelledRequest(key: String)
+  case misspelledRequest(key: String, replacement: String)
 }
 
 /// The reason why two Services may not share an address.
@@ -149,10 +149,10 @@ extension AllocationError: CustomStringConvertible {
       )
     case .nothingToExtend:
       (.noPoolFits, "the Service has no assignment that can be extended")
-    case .misspelledRequest(let key):
+    case .misspelledRequest(let key, let replacement):
       (
         .invalidRequest,
-        "\(key) looks like a request but has no effect, so the Service would get a different address than intended: correct or remove it"
+        "\(key) looks like a request but has no effect, so the Service would get a different address than intended: use the annotation \(replacement) instead, or remove it"
       )
     }
   }

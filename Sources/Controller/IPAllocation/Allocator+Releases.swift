@@ -3,8 +3,8 @@ package import NetworkAddresses
 
 /// Addresses that a Service gave up at the same time.
 ///
-/// Automatic allocation returns them to a Service with the same namespace and name. Other Services get them only on
-/// request, or if the pool has no other free address.
+/// Automatic allocation returns them to a Service with the same namespace and name, if a new Service would get a pool of
+/// the same ``Pool/Rank``. Other Services get them only on request, or if no pool of that rank has an unused address.
 package struct Release: Sendable, Hashable {
   /// How long a release is remembered.
   package static let lifetime = Duration.seconds(86_400)
@@ -13,8 +13,8 @@ package struct Release: Sendable, Hashable {
   package var addresses: [IPAddress]
   /// The time of the release, measured from the Unix epoch.
   package var time: Duration
-  /// Whether the Service gets the addresses back without a request, even if their pool sets `autoAssign: false`.
-  var overridesAutoAssign: Bool
+  /// Whether the addresses come from a backup. The Service's next allocation then ignores ranks and `autoAssign`.
+  package var isRestored: Bool
 }
 
 extension Allocator {
@@ -23,12 +23,8 @@ extension Allocator {
 
   /// Records that a Service has given up addresses. Ignores those that it still holds, and those that another Service
   /// holds exclusively.
-  ///
-  /// - Parameter overridesAutoAssign: Whether the Service gets the addresses back even from a pool with
-  ///   `autoAssign: false`. A Service that had requested them must not, because its owner may have removed the request.
   package mutating func recordRelease(
-    of addresses: [IPAddress], by service: ServiceKey, at time: Duration,
-    overridesAutoAssign: Bool
+    of addresses: [IPAddress], by service: ServiceKey, at time: Duration, isRestored: Bool = false
   ) {
     let later = releases[service, default: []].filter { $0.time > time }.flatMap(\.addresses)
     let released = addresses.filter { address in
@@ -38,7 +34,7 @@ extension Allocator {
     guard !released.isEmpty else { return }
     forgetRelease(of: released, by: service)
     var all = releases[service] ?? []
-    let release = Release(addresses: released, time: time, overridesAutoAssign: overridesAutoAssign)
+    let release = Release(addresses: released, time: time, isRestored: isRestored)
     all.insert(release, at: all.count { $0.time > time })
     releases[service] = all
     latestReleaseTime = max(latestReleaseTime, time)
@@ -80,7 +76,23 @@ extension Allocator {
   package func previousAddresses(for request: ServiceRequest) -> [IPAddress] {
     if let retention = retentions[request.service] { return retention.addresses }
     guard request.preferredAddresses.isEmpty else { return request.preferredAddresses }
-    return releases[request.service]?.first?.addresses ?? []
+    let all = releases[request.service] ?? []
+    return (all.first(where: \.isRestored) ?? all.first)?.addresses ?? []
+  }
+
+  /// Returns the addresses that a backup lists for the Service, in its annotation or in the record of releases.
+  func restoredAddresses(for request: ServiceRequest) -> [IPAddress] {
+    let recorded = releases.isEmpty ? [] : releases[request.service] ?? []
+    return (request.isRestored ? request.preferredAddresses : [])
+      + recorded.filter(\.isRestored).flatMap(\.addresses)
+  }
+
+  /// Turns the addresses from a backup into ordinary releases.
+  mutating func endRestore(of service: ServiceKey) {
+    guard !releases.isEmpty, let all = releases[service] else { return }
+    releases[service] = all.map {
+      Release(addresses: $0.addresses, time: $0.time, isRestored: false)
+    }
   }
 
   /// Returns all addresses that the Service has released, the most recent first.
@@ -105,11 +117,6 @@ extension Allocator {
     where !formerHolders.contains(service, at: address) && services(on: address).isEmpty {
       for holder in formerHolders[address] { forgetRelease(of: [address], by: holder) }
     }
-  }
-
-  /// Returns whether the Service may return to an address whose pool sets `autoAssign: false`.
-  func overridesAutoAssign(at address: IPAddress, for service: ServiceKey) -> Bool {
-    releases[service]?.contains { $0.overridesAutoAssign && $0.addresses.contains(address) } == true
   }
 
   /// Returns whether the address is held by Services with a sharing key, and none of them is in the namespace.

@@ -23,10 +23,10 @@ extension Allocator {
 
   /// Records a release, and reserves the addresses if the Service has no others and their pool may set `retainFor`. The
   /// retention ends when the Service gets any address.
-  package mutating func retain(_ retention: Retention, overridesAutoAssign: Bool = false) {
+  package mutating func retain(_ retention: Retention, isRestored: Bool = false) {
     recordRelease(
       of: retention.addresses, by: retention.service, at: retention.deletionTime,
-      overridesAutoAssign: overridesAutoAssign)
+      isRestored: isRestored)
     guard claims[retention.service] == nil, mayRetain(retention.addresses) else { return }
     endRetention(of: retention.service)
     retentions[retention.service] = retention

@@ -10,9 +10,11 @@ extension Allocator {
     for request: ServiceRequest, held: [IPAddress] = []
   ) throws(AllocationError) -> Placement {
     let placement = try unorderedPlacement(for: request, held: held)
-    if held.isEmpty, case .key(let key, let intended)? = request.misspelling {
+    if held.isEmpty, case .key(let key, let replacement, let intended)? = request.misspelling {
       let meant = intended.flatMap { try? unorderedPlacement(for: $0, held: []) }?.all ?? []
-      guard placement.all.allSatisfy(meant.contains) else { throw .misspelledRequest(key: key) }
+      guard placement.all.allSatisfy(meant.contains) else {
+        throw .misspelledRequest(key: key, replacement: replacement)
+      }
     }
     return ordered(placement, for: request, held: held)
   }
@@ -78,13 +80,20 @@ extension Allocator {
     return try firstPlacement(for: request, in: pool)
   }
 
-  /// Chooses the Service's replacement or its retained addresses if they are available. Falls back to its preferred
-  /// and then its released addresses. If an IP family is still missing, adds an address of that family from the same pool.
+  /// Chooses the first available of the Service's replacement and its retained, preferred, restored and released
+  /// addresses. If an IP family is still missing, adds an address of that family from the same pool.
+  ///
+  /// A released address counts only if a new Service would get a pool of the same rank.
   func preferredPlacement(for request: ServiceRequest, held: [IPAddress] = []) -> Placement? {
     let retained = retentions[request.service]?.addresses ?? []
+    var released = releasedAddresses(of: request.service)
+    if !released.isEmpty, request.requestedPool == nil {
+      let rank = (try? automaticPlacement(for: request)).map { table.rank(of: $0.first) }
+      released.removeAll { table.pool(containing: $0)?.rank != rank }
+    }
     let candidates =
       replacement(for: request.service) + retained + request.preferredAddresses
-      + releasedAddresses(of: request.service)
+      + restoredAddresses(for: request) + released
     var slots: [PoolSlot] = []
     var counts = PerFamily(ipv4: 0, ipv6: 0)
     for address in candidates where counts[address.family] < request.addressesPerFamily {
@@ -117,7 +126,7 @@ extension Allocator {
     else { return nil }
     let allowsAutoAssign =
       table.pool(table.pool(of: placement.first)).autoAssign
-      || overridesAutoAssign(at: address, for: request.service)
+      || restoredAddresses(for: request).contains(address)
     let isAutomatic = allowsAutoAssign && !table.isReserved(placement.first)
     return isAutomatic || request.requestedPool != nil ? placement.first : nil
   }
@@ -170,7 +179,7 @@ extension Allocator {
     pinned.removeAll { pool in (try? checkServiceAllocation(request, pool: pool)) == nil }
     if !pinned.isEmpty, let found = placement(for: request, inFirstOf: pinned) { return found }
     let found = bestPlacement(for: request) { unpinnedPlacement(for: request, choice: $0) }
-    if let found { return found }
+    if let found { return avoidingReleases(found, for: request, among: table.unpinnedPools) }
     let shortage = exhaustionError(for: request.families.families, pinnedPools: pinned)
     guard case .exhausted(let families) = shortage else { throw shortage }
     let eligible = pinned + table.unpinnedPools
@@ -184,7 +193,35 @@ extension Allocator {
   private func placement(for request: ServiceRequest, inFirstOf pools: [Int]) -> Placement? {
     bestPlacement(for: request) { choice in
       pools.lazy.compactMap { placement(for: request, in: $0, choice) }.first
+    }.map { avoidingReleases($0, for: request, among: pools) }
+  }
+
+  /// Replaces a placement that takes a released address with the first one of the same rank that takes none, or else with
+  /// the one whose addresses were released first. An unadvertised pool never replaces an advertised one, because its
+  /// addresses would not work.
+  private func avoidingReleases(
+    _ found: Placement, for request: ServiceRequest, among pools: some Sequence<Int>
+  ) -> Placement {
+    func releaseTime(of placement: Placement) -> Duration? {
+      placement.all.filter { table.isFree($0) }.map { table.address(at: $0) }
+        .filter { !formerHolders.contains(request.service, at: $0) }
+        .compactMap { formerHolders.releaseTime(of: $0) }.max()
     }
+    guard let time = releaseTime(of: found) else { return found }
+    let pool = table.pool(table.pool(of: found.first))
+    let choice: FamilyChoice =
+      found.additionalSlots.isEmpty ? .one(table.address(at: found.first).family) : .both
+    var exclusive = request
+    exclusive.sharing = nil
+    var oldest = (placement: found, time: time)
+    for peer in pools where table.pool(peer).rank == pool.rank {
+      guard table.pool(peer).advertising != .unadvertised || pool.advertising == .unadvertised,
+        let other = placement(for: exclusive, in: peer, choice)
+      else { continue }
+      guard let time = releaseTime(of: other) else { return other }
+      if time < oldest.time { oldest = (other, time) }
+    }
+    return oldest.placement
   }
 
   /// Returns the result of a search for the best choice of families. A pool that has all requested families wins over
@@ -198,8 +235,7 @@ extension Allocator {
     let advertised = request.families.firstResult { choice -> Placement? in
       guard let found = search(choice) else { return nil }
       let pool = table.pool(table.pool(of: found.first))
-      let isEqual = pool.serviceAllocation?.priority == bestPool.serviceAllocation?.priority
-      return isEqual && pool.advertising != .unadvertised ? found : nil
+      return pool.rank == bestPool.rank && pool.advertising != .unadvertised ? found : nil
     }
     return advertised ?? best
   }

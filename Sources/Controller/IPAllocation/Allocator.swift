@@ -9,14 +9,13 @@ package import NetworkAddresses
 /// addresses with ``assign(_:to:)``, and requests new ones with ``allocate(_:)``. It is a value type, so a copy can
 /// simulate a change.
 ///
-/// Selection is deterministic. Pinned pools (those with a `serviceAllocation`) that match the Service are tried first,
-/// by priority (0 last), followed by unpinned pools. Pools of equal rank are tried by name, with the unadvertised ones
-/// last. All addresses of a Service come from one pool. Within a pool, blocks are tried in configuration order, each
+/// Selection is deterministic. Pools are tried by ``Pool/Rank``, and pools of equal rank by name, with the unadvertised
+/// ones last. All addresses of a Service come from one pool. Within a pool, blocks are tried in configuration order, each
 /// from its lowest address. An address that the Service may share within its namespace is treated like a free one. An
-/// address that another Service has released (``Release``) is used last.
+/// address that another Service has released (``Release``) is the last of its rank to be used.
 ///
-/// Finding an address takes a bounded number of steps regardless of how full the pools are. Only the addresses of a
-/// single sharing key are scanned linearly.
+/// Finding an unused address takes a bounded number of steps regardless of how full the pools are. Only the addresses of
+/// a single sharing key, and the pools of one rank before a released address is taken, are scanned linearly.
 package struct Allocator: Sendable {
   /// The addresses of a Service.
   package struct Assignment: Sendable, Hashable {
@@ -209,6 +208,7 @@ package struct Allocator: Sendable {
       forgetReleases(of: taken, takenBy: request.service)
       let assignment = commit(request.service, claim, at: placement)
       setReplacement([], for: request.service)
+      endRestore(of: request.service)
       for retention in ended { endRetention(of: retention.service) }
       if !ended.isEmpty { displacedRetentions[request.service] = ended }
       return assignment

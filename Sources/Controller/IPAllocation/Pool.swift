@@ -27,6 +27,21 @@ package struct Pool: Sendable, Hashable {
     case bgpOnly
   }
 
+  /// The precedence of a pool in automatic allocation. A lower rank is tried first.
+  package enum Rank: Sendable, Comparable {
+    /// The pool has a `serviceAllocation`. A priority of 0 counts as the highest number.
+    case pinned(priority: Int)
+    case unpinned
+    /// The pool sets `autoAssign: false`.
+    case onRequest
+  }
+
+  var rank: Rank {
+    guard autoAssign else { return .onRequest }
+    guard let priority = serviceAllocation?.priority else { return .unpinned }
+    return .pinned(priority: priority == 0 ? .max : priority)
+  }
+
   package init(
     name: String, blocks: [CIDRBlock], autoAssign: Bool = true, avoidBuggyIPs: Bool = false,
     serviceAllocation: ServiceAllocation? = nil, retainFor: Duration? = nil,

@@ -74,18 +74,9 @@ struct PoolTable: Sendable {
     indexBlockStarts()
   }
 
-  /// Sorts pinned pools first, by priority (0 last), then unpinned pools, and then pools without `autoAssign`. Pools
-  /// of equal rank are sorted by name, with the unadvertised ones last.
+  /// Sorts pools by rank, and pools of equal rank by name, with the unadvertised ones last.
   private static func sortedByPreference(_ pools: [Pool]) -> [Pool] {
-    let rank = { (pool: Pool) in
-      guard pool.autoAssign else { return (2, 0) }
-      guard let allocation = pool.serviceAllocation else { return (1, 0) }
-      return (0, allocation.priority == 0 ? Int.max : allocation.priority)
-    }
-    let key = { (pool: Pool) -> (Int, Int, Int, String) in
-      let (group, priority) = rank(pool)
-      return (group, priority, pool.advertising == .unadvertised ? 1 : 0, pool.name)
-    }
+    let key = { (pool: Pool) in (pool.rank, pool.advertising == .unadvertised ? 1 : 0, pool.name) }
     return pools.sorted { key($0) < key($1) }
   }
 
@@ -192,6 +183,8 @@ extension PoolTable {
   func index(ofPool name: String) -> Int? { poolsByName[name] }
 
   func pool(of slot: PoolSlot) -> Int { blocks[slot.block].pool }
+
+  func rank(of slot: PoolSlot) -> Pool.Rank { pool(pool(of: slot)).rank }
 
   func pool(containing address: IPAddress) -> Pool? { slot(of: address).map { pool(pool(of: $0)) } }
 

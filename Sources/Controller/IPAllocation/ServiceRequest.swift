@@ -95,9 +95,10 @@ package struct ServiceRequest: Sendable, Hashable {
   package var alternativePools: [String] = []
   /// The number of addresses requested per family.
   package var addressesPerFamily = 1
-  /// The addresses to try first, in the order of the Service's status. They are used only if automatic allocation could
-  /// have chosen them.
+  /// The addresses to try first, whatever the rank of their pool, in the order of the Service's status.
   package var preferredAddresses: [IPAddress] = []
+  /// Whether the Service gets ``preferredAddresses`` from a backup, even if their pool sets `autoAssign: false`.
+  package var isRestored = false
   /// The Service's own external IPs. The Service may hold them in addition to ``addressesPerFamily``.
   package var externalAddresses: [IPAddress] = []
   /// The mistake in the Service's annotations, if it could affect the addresses.
@@ -120,8 +121,10 @@ package struct ServiceRequest: Sendable, Hashable {
 
 /// A misspelled request. A Service gets its first addresses only if the intended request would get them too.
 package indirect enum Misspelling: Sendable, Hashable {
-  /// - Parameter intended: The request with the mistake corrected, or `nil` if that request is invalid.
-  case key(String, intended: ServiceRequest?)
+  /// - Parameters:
+  ///   - replacement: The annotation that was meant.
+  ///   - intended: The request with the mistake corrected, or `nil` if that request is invalid.
+  case key(String, replacement: String, intended: ServiceRequest?)
 }
 
 extension AddressFamily {

@@ -260,7 +260,7 @@ final class ServiceReconciler: Reconciler {
       hasChanged = state.convergence.allocator.availabilityGeneration != before
       guard state.retentionRecord == .restored else { return (nil, nextExpiry) }
       // A Service has no claim while it or its pool is unreadable, but it has not been deleted.
-      for (index, entry) in entries.enumerated() where !entry.isPreference {
+      for (index, entry) in entries.enumerated() where entry.kind == .retained {
         let isKept =
           state.convergence.mayBeMissingPools
           && services.lookup(entry.service).ifPresent?.ingressIPs.isEmpty == false

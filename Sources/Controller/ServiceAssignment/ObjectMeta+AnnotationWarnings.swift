@@ -22,9 +22,7 @@ extension ObjectMeta {
     }.prefix(Self.maximumExaminedKeys).map { key, name in
       let intended = ServiceAnnotation(rawValue: name) ?? ServiceAnnotation(closestTo: name)
       let remedy = intended.map { "use \($0.key) instead" } ?? "remove it"
-      let isMissing = [intended?.key, intended?.deprecatedKey].allSatisfy {
-        $0.flatMap { annotations[$0] } == nil
-      }
+      let isMissing = intended?.firstKey(in: annotations) == nil
       return AnnotationWarning(
         key: key, replacement: isMissing ? intended?.key : nil,
         message: "annotation \(key) is not recognized and has no effect: \(remedy)")
@@ -72,8 +70,8 @@ extension ObjectMeta {
 
 extension Service {
   /// Returns the Service with the annotations that its misspelled annotations and misplaced labels stand for, along
-  /// with the first of their keys. Returns `nil` if it has no such mistake.
-  func correctingAnnotations() -> (key: String, service: Service)? {
+  /// with the first of their keys and its replacement. Returns `nil` if it has no such mistake.
+  func correctingAnnotations() -> (key: String, replacement: String, service: Service)? {
     let warnings = metadata.annotationWarnings
     guard !warnings.isEmpty else { return nil }
     var corrections = warnings.compactMap { warning in
@@ -81,13 +79,12 @@ extension Service {
     }
     // A label with a similar name may be meant for a pool's `serviceSelectors`.
     for annotation in ServiceAnnotation.allCases {
-      let keys = [annotation.key, annotation.deprecatedKey].compactMap(\.self)
-      guard let key = keys.first(where: { metadata.labels[$0] != nil }),
-        keys.allSatisfy({ metadata.annotations[$0] == nil })
+      guard let key = annotation.firstKey(in: metadata.labels),
+        annotation.firstKey(in: metadata.annotations) == nil
       else { continue }
       corrections.append((key, annotation.key, metadata.labels[key]))
     }
-    guard let (firstKey, _, _) = corrections.first else { return nil }
+    guard let (firstKey, firstReplacement, _) = corrections.first else { return nil }
     var corrected = self
     corrected.metadata.annotations = metadata.annotations.filter { key, _ in
       ServiceAnnotation.allCases.contains { $0.key == key || $0.deprecatedKey == key }
@@ -98,11 +95,16 @@ extension Service {
         corrected.spec?.loadBalancerIP = nil
       }
     }
-    return (firstKey, corrected)
+    return (firstKey, firstReplacement, corrected)
   }
 }
 
 extension ServiceAnnotation {
+  /// Returns the annotation's current or deprecated key, if the entries have one.
+  func firstKey(in entries: [String: String]) -> String? {
+    [key, deprecatedKey].compactMap(\.self).first { entries[$0] != nil }
+  }
+
   /// Annotation names that users often guess, each mapped to the intended annotation. Typos are matched separately.
   private static let commonMistakes: [String: Self] = [
     "pool": .addressPool, "pool-name": .addressPool, "ip-address-pool": .addressPool,

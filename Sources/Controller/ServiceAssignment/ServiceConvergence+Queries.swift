@@ -23,12 +23,30 @@ extension ServiceConvergence {
   /// Adds what matters only when a Service gets new addresses: its `externalIPs` and its misspelled annotations.
   func initialRequest(of service: Service, _ request: ServiceRequest) -> ServiceRequest {
     var request = applyingExternalIPs(of: service, to: request)
-    if let (key, corrected) = service.correctingAnnotations(),
+    if let misspelling = misspelling(in: service, request),
       statusView(of: service).addresses == .none
     {
-      request.misspelling = .key(key, intended: self.request(of: corrected))
+      request.misspelling = misspelling
     }
     return request
+  }
+
+  private func misspelling(in service: Service, _ request: ServiceRequest) -> Misspelling? {
+    if let (key, replacement, corrected) = service.correctingAnnotations() {
+      return .key(key, replacement: replacement, intended: self.request(of: corrected))
+    }
+    // Manifests often set the controller's pool annotation as if it were a request. An exported Service has the
+    // annotation too, so it counts as a mistake only if nothing else explains it.
+    let annotations = ServiceAnnotations(service.metadata)
+    guard let pool = annotations.allocatedFromPool,
+      configuration.pool(named: pool)?.autoAssign == false, annotations.lastAddresses == nil,
+      request.requestedPool == nil, request.requestedAddresses.isEmpty,
+      allocator.previousAddresses(for: request).isEmpty,
+      let key = ServiceAnnotation.allocatedFromPool.firstKey(in: service.metadata.annotations)
+    else { return nil }
+    var intended = request
+    intended.requestedPool = pool
+    return .key(key, replacement: ServiceAnnotation.addressPool.key, intended: intended)
   }
 
   /// Returns whether the Service's own pool may be missing or incomplete because of a configuration error. If so, the
@@ -49,6 +67,11 @@ extension ServiceConvergence {
   /// pool resolves to the replacement that contains the Service's addresses, or to all replacements once the pool is gone.
   func intent(of service: Service) -> ServiceIntent {
     var intent = ServiceIntent(service)
+    // The controller removes the pool annotation along with the addresses, but a backup tool restores it without them.
+    intent.isRestored =
+      service.ingressIPs.isEmpty
+      && (intent.annotations.allocatedFromPool != nil
+        || records[ServiceKey(service.namespacedName)]?.poolOutage != nil)
     guard let name = intent.requestedPool else { return intent }
     let holder = successor(of: name, holdingAddressesOf: service, intent)
     guard configuration.pool(named: name) == nil else {

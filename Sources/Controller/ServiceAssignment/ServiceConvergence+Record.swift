@@ -1,3 +1,4 @@
+import CompactCollections
 import IPAllocation
 import KubernetesAPI
 import NetworkAddresses
@@ -30,9 +31,6 @@ extension ServiceConvergence {
       }
     }
 
-    /// Whether any decision has seen a request for a pool or an address.
-    enum Choice { case undecided, automatic, requested }
-
     /// What is reported about a Service. It is remembered so that it is not repeated on every pass.
     struct Report {
       /// The failure or warning that results from a decision.
@@ -42,9 +40,10 @@ extension ServiceConvergence {
     }
 
     var creationOrder: CreationOrder
+    /// The hash of the Service's UID, or `nil` if it has not been seen with one.
+    var identity: Int?
     private(set) var wait: Wait?
     private(set) var poolOutage: PoolOutage?
-    private(set) var choice = Choice.undecided
     /// The report of the last confirmed decision.
     private(set) var reported = Report()
     /// The report of the current decision.
@@ -70,14 +69,6 @@ extension ServiceConvergence {
 
     /// Whether the Service may still be waiting for a restore to finish. Only its next decision can end that wait.
     var mayAwaitRestore: Bool { wait != nil || poolOutage != nil }
-
-    mutating func beginDecision(for intent: ServiceIntent) {
-      pending.event = nil
-      let isAutomatic =
-        intent.requestedPool == nil && intent.requestedAddresses == .success([])
-        && intent.externalAddresses.isEmpty
-      choice = isAutomatic && choice != .requested ? .automatic : .requested
-    }
 
     /// Starts or continues a wait, and returns its start time.
     mutating func beginWait(_ kind: (Timestamp) -> Wait, now: Timestamp) -> Timestamp {
@@ -117,6 +108,17 @@ extension ServiceConvergence {
     mutating func forgetUnlistedAddresses() {
       formerAddresses = formerAddresses.filter(listedAddresses.all.contains)
     }
+  }
+
+  /// Creates or updates the record of a Service. A work queue merges a deletion with a creation that follows it closely,
+  /// so a new UID can be the only sign that the recorded Service is gone.
+  mutating func updateRecord(of service: Service, _ order: CreationOrder, now: Timestamp?) {
+    let identity = service.metadata.uid?.hashValue
+    if let identity, let known = records[order.key]?.identity, known != identity {
+      releaseAndRetain(order.key, now: now)
+    }
+    records[order.key, default: Record(creationOrder: order)].creationOrder = order
+    records[order.key]?.identity = identity
   }
 
   /// A sort key that orders Services by creation time. It is the tiebreaker when two Services have the same address.

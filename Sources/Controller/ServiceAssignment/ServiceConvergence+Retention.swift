@@ -22,7 +22,7 @@ extension ServiceConvergence {
     for key in records.keys.sorted() where retainableAddresses(of: key) == nil {
       guard let addresses = allocator.assignment(of: key)?.addresses else { continue }
       let entry = RetainedAddresses(
-        service: key.namespacedName, addresses: addresses, retainedSince: nil, isPreference: true)
+        service: key.namespacedName, addresses: addresses, retainedSince: nil, kind: .preferred)
       totalSize += entry.storedSize
       if totalSize <= Self.retentionCapacity { entries.append(entry) }
     }
@@ -61,11 +61,13 @@ extension ServiceConvergence {
     }
     for (key, releases) in allocator.releases {
       let retained = allocator.retentions[key]?.addresses ?? []
-      entries += releases.filter { !$0.addresses.allSatisfy(retained.contains) }.map {
-        RetainedAddresses(
-          service: key.namespacedName, addresses: $0.addresses,
-          retainedSince: Self.epoch.advanced(by: $0.time), isPreference: true)
-      }
+      entries += releases.filter { $0.isRestored || !$0.addresses.allSatisfy(retained.contains) }
+        .map {
+          RetainedAddresses(
+            service: key.namespacedName, addresses: $0.addresses,
+            retainedSince: Self.epoch.advanced(by: $0.time),
+            kind: $0.isRestored ? .restored : .preferred)
+        }
     }
     guard configuration.pools.contains(where: { $0.extensions.retainFor != nil }) else {
       return entries
@@ -87,7 +89,7 @@ extension ServiceConvergence {
   /// Treats the addresses of an entry as if its Service had never had them.
   package mutating func forgetRetention(_ entry: RetainedAddresses) {
     let key = ServiceKey(entry.service)
-    if !entry.isPreference { allocator.endRetention(of: key) }
+    if entry.kind == .retained { allocator.endRetention(of: key) }
     allocator.forgetRelease(of: entry.addresses, by: key)
   }
 
@@ -98,7 +100,7 @@ extension ServiceConvergence {
   /// must then be removed if it would let a Service of another namespace join.
   package func mayKeepForgotten(_ entry: RetainedAddresses, at now: Timestamp) -> Bool {
     let isCurrent = entry.retainedSince.map {
-      entry.isPreference && now.duration(since: $0) < Release.lifetime
+      entry.kind == .preferred && now.duration(since: $0) < Release.lifetime
     }
     return isCurrent != false
       && !entry.addresses.contains {
@@ -113,15 +115,13 @@ extension ServiceConvergence {
     for entry in entries {
       let key = ServiceKey(entry.service)
       let time = entry.retainedSince?.duration(since: Self.epoch) ?? latest
-      // An entry without a time describes a Service that is being restored, and whose requests are therefore unchanged.
-      let isRestore = entry.retainedSince == nil
-      if entry.isPreference {
-        allocator.recordRelease(
-          of: entry.addresses, by: key, at: time, overridesAutoAssign: isRestore)
-      } else {
+      if entry.kind == .retained {
         allocator.retain(
           Retention(service: key, addresses: entry.addresses, deletionTime: time),
-          overridesAutoAssign: isRestore)
+          isRestored: entry.retainedSince == nil)
+      } else {
+        allocator.recordRelease(
+          of: entry.addresses, by: key, at: time, isRestored: entry.kind == .restored)
       }
     }
   }
@@ -129,18 +129,15 @@ extension ServiceConvergence {
   /// Releases the addresses of a Service that no longer needs them, and retains them if their pool sets `retainFor`.
   mutating func releaseAndRetain(_ key: ServiceKey, now: Timestamp?) {
     let isRetained = retainableAddresses(of: key) != nil
-    let isAutomatic = records[key]?.choice == .automatic
     let claimed = allocator.release(key)?.addresses ?? []
     let listed = records[key]?.listedAddresses.all ?? []
     records[key]?.listedAddresses = ListedAddresses()
     recordRelease(of: listed.filter { !claimed.contains($0) }, by: key, now: now)
     if isRetained {
       allocator.retain(
-        Retention(service: key, addresses: claimed, deletionTime: releaseTime(now)),
-        overridesAutoAssign: isAutomatic)
+        Retention(service: key, addresses: claimed, deletionTime: releaseTime(now)))
     } else if !claimed.isEmpty {
-      allocator.recordRelease(
-        of: claimed, by: key, at: releaseTime(now), overridesAutoAssign: isAutomatic)
+      allocator.recordRelease(of: claimed, by: key, at: releaseTime(now))
     }
     allocator.setLingeringAddresses([], of: key)
     endDisplacement(of: key)
@@ -157,8 +154,7 @@ extension ServiceConvergence {
         && (allocator.pool(of: address) != nil || record.formerAddresses.contains(address))
     }
     guard !released.isEmpty else { return }
-    allocator.recordRelease(
-      of: released, by: key, at: releaseTime(now), overridesAutoAssign: record.choice == .automatic)
+    allocator.recordRelease(of: released, by: key, at: releaseTime(now))
   }
 
   /// Retains the addresses that Services lost when a pool with `retainFor` was deleted. Backup and GitOps tools may
@@ -206,6 +202,6 @@ extension RetainedAddresses {
 
   /// Sorts the entries that are given up first before the others.
   fileprivate var importance: (Int, Int64, NamespacedName) {
-    (isPreference ? 0 : 1, retainedSince?.microseconds ?? .max, service)
+    (kind == .retained ? 1 : 0, retainedSince?.microseconds ?? .max, service)
   }
 }

@@ -14,10 +14,9 @@ extension ServiceConvergence {
     let key = ServiceKey(service.namespacedName)
     recordExternalUse(of: service)
     guard isManaged(service) else { return convergeOtherClass(service, key, now: now) }
-    let creationOrder = creationOrder(of: service)
-    records[key, default: Record(creationOrder: creationOrder)].creationOrder = creationOrder
+    updateRecord(of: service, creationOrder(of: service), now: now)
+    records[key]?.pending.event = nil
     let intent = intent(of: service)
-    records[key]?.beginDecision(for: intent)
     var context = DecisionContext(
       service: service, key: key, intent: intent,
       statusView: statusView(of: service, intent: intent), now: now)
@@ -350,10 +349,9 @@ extension ServiceConvergence {
     _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
     var first = first ?? request
-    // Prefer the existing claim to the last-addresses annotation. The claim is newer, and also covers a Service that
-    // was deleted and immediately recreated.
+    // Prefer the existing claim to the last-addresses annotation, because the claim is newer.
     if let claim = allocator.assignment(of: context.key) {
-      first.preferredAddresses = claim.addresses
+      (first.preferredAddresses, first.isRestored) = (claim.addresses, false)
     } else if !context.invalidAddresses.isEmpty {
       first.preferredAddresses = context.invalidAddresses
     }
@@ -362,6 +360,8 @@ extension ServiceConvergence {
       return addMissingAddresses(request, isNew: true, &context)
     } catch {
       allocator.release(context.key)
+      // Clearing the status would remove a pool annotation that is meant as a request.
+      context.keepsStatus = first.misspelling != nil
       let outcome = recordFailure(.allocation(error), &context)
       pendingRequests[context.key] = first
       return outcome

@@ -22,7 +22,7 @@ extension ServiceConvergence {
   /// Restarts the retention period of a Service that has existed until now, but has no claim because it is unreadable.
   package mutating func renewRetention(of service: NamespacedName, now: Timestamp) {
     guard let addresses = allocator.retentions[ServiceKey(service)]?.addresses else { return }
-    let entry = RetainedAddresses(service: service, addresses: addresses, retainedSince: nil)
+    let entry = RetainedAddresses(service: service, addresses: addresses, retainedSince: now)
     restoreRetentions([entry], now: now)
   }
 
@@ -54,7 +54,9 @@ extension ServiceConvergence {
       .filter { withdrawsClaims && mayTakeRetainedAddresses($0) }
     for key in withdrawn { withdrawClaim(of: key) }
     restoreRetentions(
-      entries.filter { $0.isPreference || allocator.retentions[ServiceKey($0.service)] == nil },
+      entries.filter {
+        $0.kind != .retained || allocator.retentions[ServiceKey($0.service)] == nil
+      },
       now: now)
     return withdrawn
   }

@@ -116,8 +116,7 @@ package struct ServiceConvergence: Sendable {
       .sorted { $0.age < $1.age }
     for (creationOrder, index) in order {
       let service = loadBalancers[index]
-      records[creationOrder.key, default: Record(creationOrder: creationOrder)].creationOrder =
-        creationOrder
+      updateRecord(of: service, creationOrder, now: now)
       // A Service whose status has only another load balancer's entries is treated as having no address.
       if service.status?.loadBalancer?.ingress != nil {
         let intent = intent(of: service)

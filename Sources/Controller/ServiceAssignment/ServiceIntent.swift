@@ -96,6 +96,11 @@ package struct ServiceIntent: Sendable, Hashable {
     set { baseRequest.requestedPool = newValue }
   }
 
+  var isRestored: Bool {
+    get { baseRequest.isRestored }
+    set { baseRequest.isRestored = newValue }
+  }
+
   var alternativePools: [String] {
     get { baseRequest.alternativePools }
     set { baseRequest.alternativePools = newValue }

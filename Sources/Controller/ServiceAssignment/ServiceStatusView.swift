@@ -131,9 +131,12 @@ package struct ServiceStatusView: Sendable {
   {
     var annotations = service.metadata.annotations
     annotations[ServiceAnnotation.allocatedFromPool.key] = pool
-    // The most recent addresses stay in the annotation after they are released.
+    // The most recent addresses stay in the annotation after they are released. A change of the type is the exception,
+    // because the Service would look like a restored one when it becomes a load balancer again.
     let last = (entries.isEmpty ? managedIngress : entries).compactMap(\.address)
-    if !last.isEmpty {
+    if service.spec?.type != .loadBalancer, annotations != service.metadata.annotations {
+      annotations[ServiceAnnotation.lastAddresses.key] = nil
+    } else if !last.isEmpty {
       annotations[ServiceAnnotation.lastAddresses.key] =
         LastAddresses(service: service.namespacedName, addresses: last).description
     }

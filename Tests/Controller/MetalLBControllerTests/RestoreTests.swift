@@ -136,7 +136,7 @@ struct RestoreTests {
         try await waitForPoolStatus(assigned: 1)
         #expect(try await record() == nil)
         try await harness.client.delete(Service.self, "a", namespace: namespace)
-        try await waitForRetentionEntry(of: "a", in: harness) { $0?.isPreference == true }
+        try await waitForRetentionEntry(of: "a", in: harness) { $0?.kind == .preferred }
         let written = try await record()
         try await create("b", expecting: 2)
         try await create("a", expecting: 1)

@@ -45,6 +45,31 @@ extension ClusterModel {
     return violations
   }
 
+  /// Checks that a Service that is recreated without a request gets a pool of the same rank as a new, identical Service.
+  mutating func rankViolations(recreating name: String) -> [String] {
+    var recreated = service(name, created: lastCreationTime + 1)
+    recreated.metadata.uid = "recreated"
+    randomize(&recreated)
+    recreated.metadata.annotations = recreated.metadata.annotations.filter {
+      $0.key == ServiceAnnotation.allowSharedIP.key
+    }
+    var (withMemory, afterDeletion, new) = (convergence, convergence, recreated)
+    afterDeletion.forget(ServiceKey(recreated.namespacedName))
+    if randomBool(percentTrue: 50) { withMemory = afterDeletion }
+    new.metadata.name = "new"
+    let chosen = [withMemory.settle(recreated), afterDeletion.settle(new)].map { result in
+      pools.first { $0.metadata.name == result.service.allocatedFromPool }
+    }
+    let ranks = chosen.map { pool in
+      pool.map {
+        let priority = $0.spec.serviceAllocation.map { $0.priority ?? 0 }
+        return [$0.spec.autoAssign == false ? 1 : 0, priority ?? -1]
+      }
+    }
+    return ranks[0] == ranks[1]
+      ? [] : ["\(name) and a new Service would get \(chosen.map { $0?.metadata.name })"]
+  }
+
   private func hasNeverUsedAddress(like address: IPAddress) -> Bool {
     let pool = convergence.configuration.pool(containing: address)
     return (pool?.allocationPool.blocks ?? []).contains { block in

@@ -128,7 +128,7 @@ import Testing
       RetainedAddresses(
         service: NamespacedName(namespace: "team", name: name),
         addresses: [ip("203.0.113.\(host)")], retainedSince: Timestamp(seconds: seconds),
-        isPreference: true)
+        kind: .preferred)
     }
     convergence.configure([pool("gold", ["203.0.113.1-203.0.113.2"])])
     let sharers = (1...100).map { entry("s\($0)", host: 1, at: Int64($0)) }
@@ -137,26 +137,12 @@ import Testing
     #expect(create("a") + create("b") == ["203.0.113.2", "203.0.113.1"])
   }
 
-  @Test(arguments: [false, true])
-  mutating func `A Service returns to a pool that no longer assigns automatically`(isRestore: Bool)
-  {
-    let addresses = ["198.51.100.3", "2001:db8:1::3"]
-    if isRestore {
-      restart(with: ["default.web": addresses.joined(separator: ",")])
-    } else {
-      _ = convergence.settle(dualStackService(addresses: addresses, pool: "manual"))
-      delete("web")
-    }
-    #expect(create("other") == Self.first)
-    #expect(create("web") == addresses)
-  }
-
   @Test(
     arguments: [
       ["metallb.io/address-pool": "manual"],
       ["metallb.io/loadBalancerIPs": "198.51.100.1,2001:db8:1::1"],
     ], [false, true])
-  mutating func `A Service that drops its request does not return to such a pool`(
+  mutating func `A Service that drops its request does not return to a pool without autoAssign`(
     request: [String: String], restarts: Bool
   ) {
     var web = convergence.settle(dualStackService(annotations: request)).service

@@ -28,7 +28,9 @@ struct ServiceConvergenceModelTests {
       let before = model
       model.performRandomAction()
       guard model.settle() else { return "step \(step): no end of changes" }
-      let violations = model.harmfulChoices(since: before) + model.violations()
+      let violations =
+        model.harmfulChoices(since: before) + model.violations()
+        + model.rankViolations(recreating: ClusterModel.serviceNames[step % 12])
       guard violations.isEmpty else { return "step \(step): \(violations)" }
     }
     return nil
@@ -198,6 +200,7 @@ struct ClusterModel {
     let name = name ?? Self.serviceNames.randomElement(using: &random) ?? ""
     unaffectedAddresses[name] = nil
     var service = ServiceAssignmentTests.service(name, created: lastCreationTime)
+    service.metadata.uid = "uid-\(lastCreationTime)"
     randomize(&service)
     services[name] = service
     queue.insert(name)

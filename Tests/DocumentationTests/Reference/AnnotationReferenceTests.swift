@@ -13,9 +13,9 @@ import Testing
     case .allowSharedIP:
       "Allows Services with the same value to share an address. The value is a sharing key of your choice. The Services must use different ports, and must either all have `externalTrafficPolicy: Cluster` or select the same Pods. In a pool with `localSharing: Enabled`, `Local` Services can also select different Pods."
     case .allocatedFromPool:
-      "Names the pool that the addresses of the Service come from. The controller sets this annotation. Do not edit it."
+      "Names the pool that the addresses of the Service come from. The controller sets this annotation. To request a pool, use `metallb.io/address-pool` instead."
     case .lastAddresses:
-      "Records the most recent addresses of the Service, such as `default/web=192.0.2.10`. The controller sets this annotation, and [prefers these addresses](../concepts/address-allocation.md#when-an-address-changes) when the Service needs addresses again. Upstream MetalLB ignores it."
+      "Records the most recent addresses of the Service, such as `default/web=192.0.2.10`. The controller sets this annotation, and [prefers these addresses](../concepts/address-allocation.md#released-addresses) when the Service is restored. It removes the annotation if the type of the Service changes. Upstream MetalLB ignores it."
     case .addressCount:
       "Requests several addresses of each IP family, from `\"1\"` to `\"16\"`. In layer 2 mode, MetalLB spreads the addresses across nodes, so that you can balance traffic with DNS. Cannot be combined with a request for specific addresses or with address sharing. Upstream MetalLB does not support this annotation."
     }
