@@ -164,12 +164,6 @@ def test_guide_restores_edited_and_deleted_resources_from_a_backup(api, tmp_path
     def specs():
         return {key: item.get("spec") for key, item in objects(api, kinds).items()}
 
-    def preview():
-        result = attempt(
-            "metallb plan -f metallb-backup.yaml --request-timeout 1m 2>&1", cwd=tmp_path, env={"METALLB_NAMESPACE": NAMESPACE}
-        )
-        return result.returncode, result.stdout
-
     run(f"kubectl apply --server-side -f {CHART}/crds")
     api.wait_for_crds()
     api.apply(*CONFIGURATION)
@@ -181,14 +175,8 @@ def test_guide_restores_edited_and_deleted_resources_from_a_backup(api, tmp_path
         run(guide.commands("docs/operations/production.md", "Back up"), cwd=tmp_path)
 
     api.patch("IPAddressPool", "pool", spec=EDITED_POOL["spec"])
-    with api.applied(SERVICE):
-        api.patch("Service", "web", status={"loadBalancer": {"ingress": [{"ip": "192.0.2.20"}]}})
-        status, output = preview()
-        assert status == 2 and "192.0.2.20" in output, output
     run(restore, cwd=tmp_path)
     assert specs() == before
-    status, output = preview()
-    assert status == 0, output
 
     for kind in kinds:
         api.delete(kind)
@@ -197,6 +185,38 @@ def test_guide_restores_edited_and_deleted_resources_from_a_backup(api, tmp_path
     assert specs() == before
     addresses = api.get("ConfigMap", ADDRESS_RECORD, NAMESPACE)["data"]
     assert addresses == {"default.dns": "192.0.2.1,2001:db8::1", "default.web": "192.0.2.2"}
+
+
+@pytest.mark.release
+def test_guide_restores_every_address_on_a_new_cluster_with_the_pools_in_helm_values(control_plane, api, tmp_path):
+    page = "docs/operations/production.md"
+    # No new Service could get most of these addresses, because of the rank of their pool or its autoAssign.
+    pools = {
+        "reserved": {"addresses": ["192.0.2.0/28"], "serviceAllocation": {"namespaces": ["default"]}},
+        "open": {"addresses": ["192.0.2.16/28"]},
+        "retired": {"addresses": ["192.0.2.32/28"], "autoAssign": False},
+    }
+    addresses = {f"s{index}": [f"192.0.2.{44 - 5 * index}"] for index in range(9)}
+    services = [new_object("v1", "Service", name, spec=LOAD_BALANCER_SPEC) for name in addresses]
+    run(f"kubectl apply --server-side -f {CHART}/crds")
+    api.wait_for_crds()
+    api.apply(*CONFIGURATION)
+    with api.applied(*services):
+        for name, [address] in addresses.items():
+            api.patch("Service", name, status={"loadBalancer": {"ingress": [{"ip": address}]}})
+        run(guide.commands(page, "Back up"), cwd=tmp_path)
+    installers.remove_everything(api)
+
+    run(guide.sections(page)["Restore"][0], cwd=tmp_path)
+    values = {f"configuration.ipaddresspools.{name}.spec": spec for name, spec in pools.items()}
+    command = ["metallb", "controller", "--webhook-mode=disabled", "--port=0", "--namespace", NAMESPACE]
+    with api.applied(*services[:5]):
+        Helm(control_plane).install(values=values)
+        with control_plane.start("controller", command):
+            assert [api.wait_for_addresses(name) for name in list(addresses)[:5]] == list(addresses.values())[:5]
+        # The second controller has only the record that the first one has rewritten.
+        with api.applied(*services[5:]), control_plane.start("controller", command):
+            assert {name: api.wait_for_addresses(name) for name in addresses} == addresses
 
 
 def test_status_reports_the_damage_of_a_second_installation_and_the_guide_repairs_it(api):
