@@ -26,7 +26,7 @@ struct PlanPropertyTests {
     "L2Advertisement/gold: nodeSelectors: \(rackA)",
     "L2Advertisement/gold: extensions: {placement: Balanced}",
     "L2Advertisement/more: interfaces: [eth0]",
-    "BGPAdvertisement/gold: communities: ['64512:1'], localPref: 200",
+    "BGPAdvertisement/gold: localPref: 200",
     "BGPAdvertisement/gold: nodeSelectors: \(rackA)",
     "BGPAdvertisement/gold: extensions: {maxNextHops: 1}",
     "BGPPeer/router-a: \(peer), holdTime: 9s",
@@ -230,6 +230,15 @@ struct PlanPropertyTests {
     ("L2Advertisement/gold: interfaces: [eno1]", false, .notVerified),
     ("BGPPeer/router-a: \(peer), password: other", true, .notVerified),
     ("BGPAdvertisement/gold: communities: ['65535:666']", true, .notVerified),
+    ("BGPAdvertisement/more: communities: ['65535:666']", true, .notVerified),
+    ("BGPAdvertisement/more: communities: ['64512:9999']", true, .notVerified),
+    ("BGPAdvertisement/more: communities: ['large:64512:666:0']", true, .notVerified),
+    (
+      "BGPAdvertisement/more: extensions: {extendedCommunities: ['rt:64512:7']}", true, .notVerified
+    ),
+    ("BGPAdvertisement/more: aggregationLength: 28", true, .notVerified),
+    ("MetalLB/metallb: speakerConfig: {annotations: {inject: sidecar}}", true, .notVerified),
+    ("MetalLB/metallb: extensions: {speakerLabels: {inject: sidecar}}", true, .notVerified),
     ("BGPAdvertisement/gold", true, .notAnnounced),
     ("MetalLB/metallb: bgpBackend: frr", true, .notVerified),
     ("MetalLB/metallb", false, .notAnnounced),
@@ -239,6 +248,23 @@ struct PlanPropertyTests {
   ) throws {
     let site = try Self.site(seed: text.hasPrefix("BGP") ? 1 : 0, isHealthy: true)
     #expect(try Self.plan(text, on: site, canQuery: canQuery).plan.changes.map(\.kind) == [kind])
+  }
+
+  @Test(arguments: [
+    "BGPAdvertisement/gold", "BGPAdvertisement/gold: nodeSelectors: \(rackA)",
+    "BGPAdvertisement/gold: peers: [router-a]",
+  ])
+  func `A community is not verified on the route of another protocol, node or peer`(before: String)
+    throws
+  {
+    let both = try Self.site(seed: 2, isHealthy: true)
+    let site = try both.applying(Self.applying([before], to: both.snapshot))
+    let scope =
+      before.contains("node") ? "nodeSelectors: [{matchLabels: {rack: b}}]" : "peers: [router-b]"
+    #expect(try Self.plan("BGPAdvertisement/more: \(scope)", on: site).isVerified)
+    let tagged = try Self.plan(
+      "BGPAdvertisement/more: \(scope), communities: ['65535:666']", on: site)
+    #expect(!tagged.isVerified)
   }
 
   @Test func `A lost router is redundant only if another one in its AS keeps the route`() throws {

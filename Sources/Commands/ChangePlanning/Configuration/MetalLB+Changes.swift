@@ -8,10 +8,9 @@ extension MetalLB.Spec {
   /// The fields that a plan models, or that cannot stop an announcement. A change of any other field is not verified.
   static let predictableFields: Set = [
     "loadBalancerClass", "nodeSelector", "extensions.speakers", "extensions.failover",
-    "image", "logLevel", "speakerGratuitousARPInterval", "speakerConfig.annotations",
+    "image", "logLevel", "speakerGratuitousARPInterval",
     "controllerNodeSelector", "controllerTolerations", "controllerConfig",
-    "extensions.speakerLabels", "extensions.controllerLabels", "extensions.icmpReplies",
-    "extensions.bfdScheduling",
+    "extensions.controllerLabels", "extensions.icmpReplies",
   ]
 
   /// Returns the paths of the changed fields whose effect is unknown.

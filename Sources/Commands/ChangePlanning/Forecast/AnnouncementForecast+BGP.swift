@@ -18,20 +18,15 @@ extension AnnouncementForecast {
     var node: String
     var peer: SessionIndex.Peer
     var family: AddressFamily
-    var advertisements: [ConfiguredBGPAdvertisement]
+    /// The communities by prefix length. A router's policy can drop a route for either, and the plan does not know it.
+    var prefixes: [Int: Set<Community>]
 
-    /// Returns whether a router's filters that accept `other` also accept this route. They typically check the length of
-    /// the prefix and require communities.
-    func passesFilters(of other: Route) -> Bool {
-      other.advertisements.allSatisfy { old in
-        advertisements.contains { new in
-          new.aggregationLength(for: family) == old.aggregationLength(for: family)
-            && old.communities.allSatisfy(new.communities.contains)
-            && new.communities.filter(\.restrictsRoute).allSatisfy(old.communities.contains)
-            && old.extendedCommunities.allSatisfy(new.extendedCommunities.contains)
-        }
-      }
-    }
+    var communities: Set<Community> { Set(prefixes.values.joined()) }
+  }
+
+  private enum Community: Hashable {
+    case standardOrLarge(BGPCommunity)
+    case extended(BGPExtendedCommunity)
   }
 
   /// Routes that can be looked up by their router.
@@ -96,8 +91,9 @@ extension AnnouncementForecast {
     }
     guard old == nil || !working.isEmpty else { return .outcome(.unused) }
     guard old != nil else {
-      // An addition endangers nothing, so only a known failure counts.
-      return .outcome(failures(of: new.routes).first ?? .unused)
+      // An addition endangers nothing, so only a known failure or a community counts.
+      let outcomes = failures(of: new.routes) + unknownPolicies(of: new.routes, newTo: [])
+      return .outcome(outcomes.first ?? .unused)
     }
     var outcomes: [Outcome] = []
     var lostPeers: Set<String> = []
@@ -105,6 +101,8 @@ extension AnnouncementForecast {
       let next = new.routes.filter { $0.family == family }
       guard !next.isEmpty else { return .unadvertised(family, reasons: new.reasons) }
       outcomes += failures(of: next, newTo: current)
+      let configured = old?.routes.filter { $0.family == family } ?? []
+      outcomes += unknownPolicies(of: next, newTo: configured)
       let (currentTable, nextTable) = (RouteTable(current), RouteTable(next))
       var lost: [SessionIndex.Peer] = []
       for (_, routes) in current.groups(by: \.peer.name) {
@@ -112,7 +110,7 @@ extension AnnouncementForecast {
         let successorsByNode = Dictionary(grouping: successors, by: \.node)
         let isUnchanged = routes.allSatisfy { route in
           successorsByNode[route.node, default: []].contains {
-            $0.peer.settings == route.peer.settings && $0.passesFilters(of: route)
+            $0.peer.settings == route.peer.settings && $0.prefixes == route.prefixes
           }
         }
         if successors.isEmpty {
@@ -153,8 +151,15 @@ extension AnnouncementForecast {
         let applicable = advertisements.filter {
           $0.selectsNode(labels: labels) && $0.selectsPeer(peer.name)
         }
-        routes += families.filter { peer.families.contains($0) }.map {
-          Route(node: node, peer: indexed, family: $0, advertisements: applicable)
+        for family in families where peer.families.contains(family) {
+          // A route carries the communities of all advertisements that produce it.
+          var prefixes: [Int: Set<Community>] = [:]
+          for advertisement in applicable {
+            prefixes[advertisement.aggregationLength(for: family), default: []].formUnion(
+              advertisement.communities.map(Community.standardOrLarge)
+                + advertisement.extendedCommunities.map(Community.extended))
+          }
+          routes.append(Route(node: node, peer: indexed, family: family, prefixes: prefixes))
         }
       }
     }
@@ -180,6 +185,25 @@ extension AnnouncementForecast {
     return added.sorted().map(outcome(ofMovingTo:)).filter(\.isBroken)
   }
 
+  /// Returns an outcome if a router would get a kind of route that it has not had. Even an additional route can replace
+  /// the working ones, as with the community BLACKHOLE (RFC 7999). A new router may get the communities that others have.
+  private func unknownPolicies(of routes: [Route], newTo current: [Route]) -> [Outcome] {
+    let known = Dictionary(grouping: current, by: \.peer.router).mapValues {
+      Set($0.map(\.prefixes))
+    }
+    let communities = Set(current.flatMap(\.communities))
+    let route = routes.first { route in
+      !(known[route.peer.router]?.contains(route.prefixes)
+        ?? route.communities.isSubset(of: communities))
+    }
+    guard let route else { return [] }
+    return [
+      .unverified(
+        "\(route.peer.name) would get other communities or prefix lengths, whose effect depends on its policy"
+      )
+    ]
+  }
+
   /// Returns whether at least one of the routes is known to work.
   private func outcome(ofRelyingOn routes: [Route], insteadOf current: RouteTable) -> Outcome {
     var outcomes: [Outcome] = []
@@ -196,20 +220,9 @@ extension AnnouncementForecast {
     case .down: return .broken("\(prefix), which is down")
     case .unknown: return .unverified("\(prefix), which is not known to be established")
     case .established:
-      return current.routes(to: route.peer).contains(where: route.passesFilters)
+      return current.routes(to: route.peer).contains { $0.prefixes == route.prefixes }
         ? outcome(ofMovingTo: route.node)
         : .unverified("\(route.peer.name) would get a route that its filters may reject")
-    }
-  }
-}
-
-extension BGPCommunity {
-  /// Whether routers commonly drop or confine a route with this community, such as NO_EXPORT (RFC 1997) or BLACKHOLE
-  /// (RFC 7999).
-  fileprivate var restrictsRoute: Bool {
-    switch self {
-    case .standard(let first, let second): first == 65_535 || second == 666
-    case .large: false
     }
   }
 }
