@@ -4,7 +4,7 @@ import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
 
-/// Finds out what `kubectl apply` and `kubectl delete` would do, by reading the stored objects and sending dry runs.
+/// Finds out what applying and deleting objects would do, by reading the stored objects and sending dry runs.
 struct ChangeSetReader {
   private let client: APIClient
   private let scope: PlanScope
@@ -79,8 +79,8 @@ struct ChangeSetReader {
       }
       return changeSet.addDeletion(target, stored: stored)
     }
-    let request = ClientSideApply(manifest, kind: target.kind, stored: stored)
-    let outcome = request.isEmpty ? nil : try await dryRun(request, target, isNew: stored == .none)
+    let request = ApplyRequest(manifest, kind: target.kind, stored: stored)
+    let outcome = request.isEmpty ? nil : try await dryRun(request, target)
     try changeSet.add(target, stored: stored, request: request, dryRun: outcome)
     let name = target.name.name
     if stored != .none {
@@ -121,22 +121,28 @@ struct ChangeSetReader {
     return object
   }
 
-  private func dryRun(_ request: ClientSideApply, _ target: PlanTarget, isNew: Bool) async throws
+  private func dryRun(_ request: ApplyRequest, _ target: PlanTarget) async throws
     -> ChangeSet.DryRun
   {
     let options = WriteOptions(
-      fieldManager: "kubectl-client-side-apply", dryRun: true, fieldValidation: "Strict")
+      fieldManager: request.manager, dryRun: true, fieldValidation: "Strict")
     let (kind, name) = (target.kind, target.name)
     var body = request.body
     // A dry run needs an existing namespace. Another one can stand in for it, except for its own policies and objects.
     let hasStandIn = newNamespaces.contains(name.namespace)
     if hasStandIn { body[path: ["metadata", "namespace"]] = "default" }
+    let patch: Patch? =
+      switch request.method {
+      case .create: nil
+      case .mergePatch: .merge(body)
+      case .strategicMergePatch: .strategicMerge(body)
+      case .serverSideApply: .apply(body, force: true)
+      }
     do {
-      guard isNew else {
+      if let patch {
         return .accepted(
           try await client.patch(
-            kind, name.name, namespace: name.namespace,
-            request.isStrategic ? .strategicMerge(body) : .merge(body), options: options))
+            kind, name.name, namespace: name.namespace, patch, options: options))
       }
       var result = try await client.create(body, kind, options: options)
       if hasStandIn { result[path: ["metadata", "namespace"]] = .string(name.namespace) }
@@ -154,7 +160,7 @@ struct ChangeSetReader {
       if let reason = reasonToIgnore(error, for: target) { return .unavailable(reason) }
       let isRejection =
         error.code.map((400..<500).contains) == true && !error.isTransient
-        || error.serverMessage.reportsUnreachableWebhook
+        || error.serverMessage.reportsUnreachableWebhook || error.isInvalidApplyPatch
       return isRejection ? .rejected(message) : .failed(message)
     }
   }
@@ -178,9 +184,18 @@ struct ChangeSetReader {
 }
 
 extension KubernetesError {
+  /// Whether a server-side apply has an unknown field or a wrong type. The API server reports both with status 500.
+  fileprivate var isInvalidApplyPatch: Bool {
+    summary.contains("failed to create typed patch object")
+  }
+
   /// The message of a failed write. For a patch that cannot be decoded, the API server quotes the whole object, which
   /// can contain a password. The quotation is left out.
   fileprivate var summaryWithoutObject: String {
+    // The rest of this message is the value, in Go's syntax.
+    if isInvalidApplyPatch, let value = summary.firstRange(of: ", got ") {
+      return String(summary[..<value.lowerBound])
+    }
     guard let cause = status?.details?.causes?.first(where: { $0.field == "patch" })?.message else {
       return summary
     }

@@ -5,7 +5,7 @@ package import KubernetesAPI
 import MetalLBAPI
 
 extension Inspector {
-  /// Predicts the effects of `kubectl apply` and `kubectl delete`. The speakers are queried only if an announcement would
+  /// Predicts the effects of applying and deleting objects. The speakers are queried only if an announcement would
   /// change.
   ///
   /// - Throws: `ConfigurationChangeError`, or `InspectionError` if an object that the plan depends on cannot be read.
@@ -14,7 +14,7 @@ extension Inspector {
   {
     var state = try await readState()
     var reader = ChangeSetReader(
-      client: client, scope: PlanScope(state, contextNamespace: namespace))
+      client: client, scope: PlanScope(state, contextNamespace: namespace, input: objects))
     let changes = try await reader.read(applying: objects, deleting: deletions)
     let localServices = changes.localPolicyServices.filter { state.endpoints[$0] == nil }
     let endpoints = try await ClusterReader(client: client, time: time).endpoints(of: localServices)

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Diagnosis
 import ErrorText
 import FoundationEssentials
 import KubernetesAPI
@@ -25,6 +26,22 @@ struct InputFile {
       }
     } catch {
       throw ValidationError(error.plainText)
+    }
+  }
+
+  /// Throws if a path is a kustomization or its directory, whose files differ from the objects that would be applied.
+  static func rejectKustomizations(in paths: [String]) throws {
+    let names = ["kustomization.yaml", "kustomization.yml", "Kustomization"]
+    for path in paths where path != "-" {
+      var directory = path
+      if let name = names.first(where: { "/\(path)".hasSuffix("/\($0)") }), !isDirectory(path) {
+        directory = path == name ? "." : String(path.dropLast(name.count + 1))
+      } else if !names.contains(where: { FileManager.default.fileExists(atPath: "\(path)/\($0)") })
+      {
+        continue
+      }
+      let command: ShellCommand = "kubectl kustomize \(directory) | metallb plan -f -"
+      throw ValidationError("\(path) is a kustomization, which must be built first: \(command)")
     }
   }
 

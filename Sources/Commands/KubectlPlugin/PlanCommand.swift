@@ -13,17 +13,18 @@ package struct PlanCommand: AsyncParsableCommand {
     abstract:
       "Preview how a configuration change, a node drain or a migration would affect Services.",
     discussion: """
-      Previews kubectl apply with a server-side dry run, and changes no configuration and no workload. Objects that the \
-      files omit are assumed to stay, unless you name them with --delete.
+      Applies each object in a server-side dry run, as the tool that applied it before would, and changes no \
+      configuration and no workload. Objects that the files omit are assumed to stay, unless you name them with --delete.
 
-      Exits with 0 if the change is safe, 2 if it is disruptive, and 1 if it is not verified or an error occurs. A change \
+      Exits with 0 if every Service keeps its addresses and their announcement, 2 if the change is disruptive, and 1 if \
+      it is not verified or an error occurs. The command does not check whether your applications keep working. A change \
       is disruptive if a Service would lose or change its address, if an announcement would fail, or if an object would \
       be rejected, in any order in which the objects can be applied.
 
       If a change or a drain affects a working announcement, the command asks the speakers for the state of their nodes. \
       The result is not verified if a node that would take over does not confirm its state and its interfaces, or if \
-      the effect depends on a router, as with a new BGP password or another prefix length. A change of an object that \
-      can affect a route in other ways, such as a Node or the speakers' DaemonSet, is not verified either.
+      the effect depends on a router, as with a new BGP password, community or prefix length. A change that \
+      can affect an announcement in other ways, such as that of a Node or of the speakers' DaemonSet, is not verified either.
 
       The plan also lists Services that would be announced with a new protocol, on a new interface or to a new BGP peer. \
       This is disruptive only if it is known to fail, or happens temporarily because of the order of the objects.
@@ -42,6 +43,9 @@ package struct PlanCommand: AsyncParsableCommand {
       Examples:
         # Preview the effect of a changed pool
         kubectl metallb plan -f pool.yaml
+
+        # Preview a kustomization
+        kubectl kustomize config | kubectl metallb plan -f -
 
         # Preview the deletion of a pool
         kubectl metallb plan --delete ipaddresspool/gold
@@ -127,6 +131,7 @@ package struct PlanCommand: AsyncParsableCommand {
     if migrate { return try await showMigrationReport() }
     if let drain { return try await showDrainPlan(of: drain) }
     let report = try await cluster.exitingOnError {
+      try InputFile.rejectKustomizations(in: filename)
       let files = try InputFile.read(filename)
       let objects = try files.flatMap { try $0.documents() }
       let deletions = deletionWords.compactMap { DeletionArgument($0) }

@@ -4,22 +4,23 @@ package import KubernetesAPI
 package import ServiceAssignment
 
 extension PlanReport {
-  /// Formats the plan as a table, followed by problems, warnings and skipped objects.
+  /// Formats the plan as a table, followed by problems, warnings and the objects that were not checked.
   ///
   /// - Parameter isWide: Whether to also show the pools.
   package func text(_ style: TerminalStyle, isWide: Bool = false) -> TerminalText {
     var text: TerminalText = ""
     if !plan.changes.isEmpty {
       text = TextTable(plan.changes, isWide ? .wide : .overview).text(style)
-    } else if unverified.isEmpty, problems.isEmpty {
-      text = "No Service addresses would change.\n"
+    }
+    if isVerified, !isDisruptive {
+      text += "No Service would lose its address or its announcement.\n"
     }
     for problem in problems { text += style.paragraph("error: \(problem)") }
     for change in unverified { text += style.paragraph("not verified: \(change)") }
     for warning in warnings { text += style.paragraph("warning: \(warning)") }
     if !skipped.isEmpty {
       let names = skipped.formattedList(limit: isWide ? skipped.count : 20)
-      text += style.paragraph("skipped, because unrelated to addresses and routes: \(names)")
+      text += style.paragraph("not checked: the effect of \(names)")
     }
     return text
   }

@@ -5,7 +5,7 @@ import json
 import pytest
 import yaml
 
-from harness import NAMESPACE
+from harness import NAMESPACE, ROOT, guide
 from harness.api import LOAD_BALANCER_SPEC, metallb_object, new_object, schemaless_crd
 from harness.commands import attempt, run
 from harness.installation import operator_manifest
@@ -15,6 +15,8 @@ pytestmark = [pytest.mark.ci, pytest.mark.usefixtures("cluster")]
 DNS = [{"name": "tcp", "port": 53, "protocol": "TCP"}, {"name": "udp", "port": 53, "protocol": "UDP"}]
 LABELS = {"app": "web"}
 STATIC = {"name": "a", "port": 80, "nodePort": 30080}
+RACK = {"nodeSelector": {"rack": "b"}}
+BASELINE = {"pod-security.kubernetes.io/enforce": "baseline"}
 RBAC = "rbac.authorization.k8s.io/v1"
 LEGACY = "address-pools: [{name: old, protocol: layer2, addresses: [10.8.0.0/28]}]"
 
@@ -57,11 +59,16 @@ def widget_crd(*fields):
     return definition
 
 
-def backend(image="web:1", **spec):
-    template = {"metadata": {"labels": LABELS}, "spec": {"containers": [{"name": "web", "image": image}]}}
+def backend(image="web:1", namespace="shop", pod=None, **spec):
+    template = {"metadata": {"labels": LABELS}, "spec": {"containers": [{"name": "web", "image": image}]} | (pod or {})}
     return new_object(
-        "apps/v1", "Deployment", "web", "shop", spec={"selector": {"matchLabels": LABELS}, "template": template} | spec
+        "apps/v1", "Deployment", "web", namespace, spec={"selector": {"matchLabels": LABELS}, "template": template} | spec
     )
+
+
+def edge(**fields):
+    """Returns the Deployment of a Service with `externalTrafficPolicy: Local`."""
+    return backend(namespace="edge", **({"replicas": 2} | fields))
 
 
 def speaker(**pod):
@@ -94,6 +101,9 @@ INSTALLED = [
     service(),
     static(),
     backend(),
+    new_object("v1", "Namespace", "edge"),
+    service(namespace="edge", externalTrafficPolicy="Local"),
+    edge(),
     account("a"),
     widget_crd("size"),
 ]
@@ -114,10 +124,9 @@ def installed(shared_control_plane):
     plane.create_pod("speaker-1", "node", "192.0.2.100")
     kubectl = f"kubectl --kubeconfig {plane.kubeconfig} --cache-dir {plane.directory}/cache"
     run(f"{kubectl} apply -f -", input=yaml.safe_dump_all(INSTALLED))
-    for name, address in ("web", "192.0.2.3"), ("static", "192.0.2.4"):
-        plane.api.patch("Service", name, "shop", status={"loadBalancer": {"ingress": [{"ip": address}]}})
-    plane.api.patch("IPAddressPool", "gold", spec={"serviceAllocation": {"namespaces": ["shop", "new"]}})
-    plane.api.apply(pool("flux", addresses=["198.51.100.0/28"], autoAssign=False))
+    for name, namespace, address in ("web", "shop", "192.0.2.3"), ("static", "shop", "192.0.2.4"), ("web", "edge", "192.0.2.5"):
+        plane.api.patch("Service", name, namespace, status={"loadBalancer": {"ingress": [{"ip": address}]}})
+    plane.api.patch("IPAddressPool", "gold", spec={"serviceAllocation": {"namespaces": ["shop", "edge", "new"]}})
     rules = [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list"]}]
     plane.api.apply(new_object(RBAC, "ClusterRole", "read", rules=rules))
     run(f"{kubectl} create clusterrolebinding read --clusterrole=read --user=reader")
@@ -140,7 +149,7 @@ def case(name, items, status, text):
 
 
 FORECASTS = [
-    case("unchanged", INSTALLED, 0, "No Service addresses would change"),
+    case("unchanged", INSTALLED, 0, "No Service would lose its address or its announcement"),
     case("pinned outside", [pool(), service(address="203.0.113.7")], 2, "Loses"),
     case("pinned elsewhere", [service(address="192.0.2.9")], 2, "192.0.2.9"),
     case("no load balancer", [service(type="ClusterIP", allocateLoadBalancerNodePorts=None)], 2, "Loses"),
@@ -152,7 +161,12 @@ FORECASTS = [
     case("external IPs", [static(externalIPs=["203.0.113.98"])], 1, "spec.externalIPs"),
     case("node ports", [static({"nodePort": 30081})], 1, "spec.ports"),
     case("port name", [static({"name": "b"})], 1, "spec.ports"),
-    case("harmless annotation", [marked("annotations", "example.org/owner")], 0, "No Service addresses would change"),
+    case(
+        "harmless annotation",
+        [marked("annotations", "example.org/owner")],
+        0,
+        "No Service would lose its address or its announcement",
+    ),
     case("new service", [service("more")], 0, "Gains"),
     case("patched field", [service("more", "default")], 2, "would get no address"),
     case("changed pool keeps patched field", [pool(avoidBuggyIPs=True), service("more", "default")], 2, "would get no address"),
@@ -210,7 +224,16 @@ OTHER_KINDS = [
     case("node", [new_object("v1", "Node", "node", labels={"rack": "a"})], 1, "changing Node node"),
     case("helm", [new_object("helm.toolkit.fluxcd.io/v2", "HelmRelease", "metallb", "shop")], 1, "rendered manifests"),
     case("twice", [pool(autoAssign=False), pool()], 1, "different versions"),
-    case("server-side apply", [pool("flux", addresses=["198.51.100.0/28"])], 0, "spec.autoAssign of IPAddressPool"),
+    case("new image of a Local Service", [edge(image="web:2")], 0, "not checked: the effect of Deployment edge/web"),
+    case("more Pods of a Local Service", [edge(replicas=3)], 0, "not checked"),
+    case("fewer Pods of a Local Service", [edge(replicas=1)], 1, "Pods of Deployment edge/web"),
+    case("Pods of a Local Service move", [edge(pod=RACK)], 1, "Pods of Deployment edge/web"),
+    case("other Pods move", [backend(pod=RACK)], 0, "not checked"),
+    case("Pods move and become Local", [backend(pod=RACK), service(externalTrafficPolicy="Local")], 1, "Pods of Deployment"),
+    case("Pods may fit no node", [backend(pod=RACK, strategy={"type": "Recreate"})], 1, "Pods of Deployment shop/web"),
+    case("Pod Security", [new_object("v1", "Namespace", NAMESPACE, labels=BASELINE)], 1, "pod-security.kubernetes.io/enforce"),
+    case("Pod Security of a Service", [new_object("v1", "Namespace", "shop", labels=BASELINE)], 1, "of Namespace shop"),
+    case("other namespace label", [new_object("v1", "Namespace", "shop", labels={"team": "a"})], 0, "No Service would lose"),
 ]
 
 
@@ -218,7 +241,7 @@ OTHER_KINDS = [
 def test_plan_previews_a_file(items, status, text):
     actual, output = plan(items)
     assert actual == status and text in output, output
-    assert "hunter2" not in output and ("would change." in output) <= (status == 0)
+    assert "hunter2" not in output and ("No Service would lose" in output) == (status == 0)
 
 
 @pytest.mark.parametrize(("items", "status", "text"), FORECASTS)
@@ -231,9 +254,16 @@ def test_a_user_who_may_not_write_gets_the_same_forecast(items, status, text):
 @pytest.mark.parametrize(
     ("items", "status", "text"),
     [
-        case("legacy", [config_map("config", config=LEGACY)], 0, "No Service addresses would change"),
-        case("listed kinds", shipped("ClusterRole", "RoleBinding", "ServiceAccount"), 0, "No Service addresses would change"),
+        case("legacy", [config_map("config", config=LEGACY)], 0, "No Service would lose its address or its announcement"),
+        case(
+            "listed kinds",
+            shipped("ClusterRole", "RoleBinding", "ServiceAccount"),
+            0,
+            "No Service would lose its address or its announcement",
+        ),
         case("changed role", [item | {"rules": []} for item in shipped("Role")], 1, "changing Role"),
+        case("new image", [edge(image="web:2")], 0, "not checked"),
+        case("Pods move", [edge(pod=RACK)], 1, "Pods of Deployment edge/web"),
         case("unreadable", [secret("pull", token="a")], 0, "not checked Secret"),
         case("unknown field", [pool(autoAsign=False)], 2, "spec.autoAsign: unknown field"),
         case("unknown field of an old version", [peer(vrfs=[]) | {"apiVersion": "metallb.io/v1beta1"}], 2, "spec.vrfs"),
@@ -256,13 +286,13 @@ def test_plan_accepts_flow_style_only_if_kubectl_does(separator, status):
     ("selection", "status", "text"),
     [
         ("ipaddresspools,l2advertisements", 2, "NotAnnounced"),
-        ("bgppeers", 0, "No Service addresses would change"),
+        ("bgppeers", 0, "No Service would lose its address or its announcement"),
         ("daemonsets", 1, "deleting DaemonSet"),
         ("crd ipaddresspools.metallb.io", 1, "deleting CustomResourceDefinition"),
         ("nodes", 1, "--drain"),
         ("namespace shop", 2, "Loses"),
         (f"namespace {NAMESPACE}", 2, "would remove MetalLB"),
-        ("clusterrole read", 0, "skipped"),
+        ("clusterrole read", 0, "not checked"),
     ],
 )
 def test_plan_accepts_the_names_that_kubectl_prints(selection, status, text):
@@ -276,6 +306,36 @@ def test_plan_reads_all_objects_that_jq_prints():
     assert len(run("kubectl apply --dry-run=server -o name -f -", input=text).split()) == 2
     result = attempt("metallb plan -f -", input=text)
     assert result.returncode == 2 and "Loses" in result.stdout, result
+
+
+@pytest.mark.parametrize("name", ["kustomization.yaml", "kustomization.yml", "Kustomization"])
+def test_plan_names_the_command_that_builds_a_kustomization(tmp_path, name):
+    directory = tmp_path / "my config"
+    directory.mkdir()
+    (directory / name).write_text("resources: [pool.yaml]")
+    (directory / "pool.yaml").write_text(yaml.safe_dump(pool(addresses=["198.51.100.0/28"])))
+    command = f"kubectl kustomize '{directory}' | metallb plan -f -"
+    for path in directory, directory / name:
+        result = attempt(["metallb", "plan", "--allow-unverified", "-f", path])
+        assert result.returncode == 1 and command in result.stderr, result
+    assert attempt(command).returncode == 2
+
+
+@pytest.mark.parametrize(("communities", "status"), [([], 0), (["65535:666"], 1)])
+def test_a_second_advertisement_adds_its_communities_to_a_route(control_plane, communities, status):
+    with control_plane.api.applied(metallb_object("BGPAdvertisement", "first")):
+        actual, output = plan([metallb_object("BGPAdvertisement", "second", communities=communities)])
+    assert actual == status and ("other communities" in output) == bool(status), output
+
+
+def test_the_gitops_guide_checks_the_pools(tmp_path):
+    page = "docs/installation/gitops.md"
+    run(f"ln -s '{ROOT}'/{{bundle,samples}} .; {guide.commands(page, 'Customize with kustomize')}", cwd=tmp_path)
+    directory = tmp_path / "metallb/config"
+    (directory / "kustomization.yaml").write_text((directory / "kustomization.yaml").read_text().replace("]", ", pool.yaml]"))
+    (directory / "pool.yaml").write_text(yaml.safe_dump(pool(addresses=["198.51.100.0/28"])))
+    result = attempt(guide.commands(page, "Check changes before you merge"), cwd=tmp_path)
+    assert result.returncode == 2 and "198.51.100.0" in result.stdout, result
 
 
 def test_plan_changes_nothing(control_plane):

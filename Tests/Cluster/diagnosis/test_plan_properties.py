@@ -1,7 +1,7 @@
-"""Compares `plan` with kubectl on generated files, while the controller, its webhooks and a speaker serve one Service.
+"""Compares `plan` with kubectl and Helm on generated files, while the controller, its webhooks and a speaker serve one Service.
 
-`plan` exits with 0 only if `kubectl apply` succeeds and the client is still served, and always if `kubectl diff` is empty. Each
-approved file is applied, so the next one meets the fields that earlier files and `kubectl patch` have left.
+`plan` exits with 0 only if applying the file succeeds and the client is still served. It exits with 0 for a file that changes
+nothing, unless the tool may undo a `kubectl patch`. Each approved file is applied, and the next one adds and drops some fields.
 """
 
 import collections
@@ -17,13 +17,14 @@ import yaml
 
 from harness import NAMESPACE
 from harness.api import LOAD_BALANCER_SPEC, ingress_addresses, metallb_object, new_object
+from harness.appliers import APPLIERS, Applier
 from harness.commands import attempt, run
 from harness.installation import operator_manifest
 from harness.speakers import POOL, SpeakerNetwork, component_environment, create_configuration, find_owners, node_address
 from harness.waiting import wait_until
 
 pytestmark = [pytest.mark.release, pytest.mark.control_plane(lan="198.51.100.1/24")]
-FILES = 80
+FILES = 30
 ADDRESS = "198.18.32.0"
 GOLD = [{"matchLabels": {"tier": "gold"}}]
 PINNED = "metallb.io/loadBalancerIPs"
@@ -75,11 +76,24 @@ FORMATS = [
 ]
 
 
-def generate(generator):
+def build(fields):
     items = copy.deepcopy(BASE)
-    for kind, section, field, value in generator.sample(FIELDS, generator.randint(0, 3)):
-        items[kind][section][field] = value
-    return generator.choice(FORMATS)(generator.sample(list(items.values()), generator.randint(1, 3))).encode()
+    for kind, section, field, value in fields:
+        items[kind][section][field] = copy.deepcopy(value)
+    return list(items.values())
+
+
+def write(applier, fields, generator):
+    items = generator.sample(build(fields), len(BASE))
+    # Helm deletes the objects that a file omits, and splits documents in its own way.
+    text = yaml.safe_dump_all(items) if applier.is_helm else generator.choice(FORMATS)(items[: generator.randint(1, 3)])
+    applier.file.write_bytes(text.encode())
+
+
+def patch(kind, section, field, value):
+    metadata = BASE[kind]["metadata"]
+    body = json.dumps({section: {field: value}})
+    run(["kubectl", "patch", "-n", metadata["namespace"], kind, metadata["name"], "--type=merge", "-p", body])
 
 
 def is_served(stored):
@@ -104,7 +118,7 @@ def is_served(stored):
     return all(conditions)
 
 
-def start_components(plane):
+def start_components(plane, applier):
     create_configuration(plane)
     network = SpeakerNetwork(plane)
     network.create_nodes([1])
@@ -115,45 +129,65 @@ def start_components(plane):
     network.start(binary, "controller", 2, ["--webhook-mode=disabled"], environment)
     network.start_webhook_server(binary, 3)
     network.start_speaker(binary, 1)
-    run("kubectl apply -f -", input=yaml.safe_dump_all(BASE.values()))
+    applier.file.write_text(yaml.safe_dump_all(build(PATCHES)))
+    applier.apply()
     plane.create_endpoint("web", "10.64.0.1", "n1")
     plane.api.apply(network.webhook_configuration(3))
     plane.api.wait_for_webhook()
     wait_until(lambda: find_owners([ADDRESS]).get(ADDRESS), "the speaker announces the address")
 
 
-def test_plan_agrees_with_kubectl_and_the_client(control_plane, tmp_path, monkeypatch, request):
+@pytest.mark.parametrize("name", APPLIERS)
+def test_plan_agrees_with_the_applier_and_the_client(control_plane, tmp_path, monkeypatch, request, name):
     def stored():
         return {kind: api.get(kind, item["metadata"]["name"]) for kind, item in BASE.items()}
 
+    def patch_if_harmless(kind, section, field, value):
+        patched = stored()
+        patched[kind][section][field] = value or {}
+        if is_served(patched):
+            patch(kind, section, field, value)
+
+    def plan():
+        """Returns the exit status, whether a patched field is the only doubt, and the details for a failure."""
+        result = attempt(["metallb", "plan", "-f", applier.file, "-o", "json"])
+        doubts = json.loads(result.stdout)["unverified"] if result.stdout else []
+        is_excused = name in ("flux", "helm3") and doubts and all(text.startswith("kubectl-patch has set") for text in doubts)
+        return result.returncode, result.returncode == 1 and is_excused, applier.file.read_text() + result.stdout + result.stderr
+
     api = control_plane.api
     monkeypatch.setenv("METALLB_NAMESPACE", NAMESPACE)
-    start_components(control_plane)
+    applier = Applier(name, tmp_path)
+    start_components(control_plane, applier)
     generator = random.Random(request.config.option.seed)
-    file = tmp_path / "change.yaml"
+    applied = PATCHES
     outcomes = collections.Counter()
     for _ in range(FILES):
-        kind, section, field, value = generator.choice(PATCHES)
-        patched = stored()
-        patched[kind][section][field] = value
-        if generator.random() < 0.4 and is_served(patched):
-            api.patch(kind, patched[kind]["metadata"]["name"], **{section: {field: value}})
-        file.write_bytes(generate(generator))
-        result = attempt(["metallb", "plan", "-f", file])
-        is_unchanged = attempt(["kubectl", "diff", "-f", file]).returncode == 0
-        # Unlike kubectl apply, kubectl diff ignores unknown fields.
-        is_valid = attempt(["kubectl", "apply", "--dry-run=server", "-f", file]).returncode == 0
-        details = f"{file.read_text()}\n{result.stdout}{result.stderr}"
-        assert result.returncode == 0 or not (is_unchanged and is_valid), details
-        outcomes[result.returncode, is_unchanged, is_valid] += 1
-        if result.returncode == 0:
-            assert attempt(["kubectl", "apply", "-f", file]).returncode == 0, details
+        if generator.random() < 0.25:
+            patch_if_harmless(*generator.choice(PATCHES))
+        fields = [field for field in applied if generator.random() < 0.8] + generator.sample(FIELDS, generator.randint(0, 2))
+        write(applier, fields, generator)
+        status, is_excused, details = plan()
+        outcomes[status] += 1
+        if status == 0:
+            applier.apply()
+            applied = fields
             assert is_served(stored()), details
             assert ingress_addresses(api.get("Service", "web")) == [ADDRESS], details
+            status, is_excused, details = plan()
+            assert status == 0 or is_excused, details
+        elif is_excused:
+            # Follow the advice, or no later file would be verified. Helm 3 would not restore a field of its last release.
+            for kind, section, field, _ in sorted(PATCHES, key=lambda entry: entry[1], reverse=True):
+                if (kind, section, field) not in [entry[:3] for entry in applied]:
+                    patch_if_harmless(kind, section, field, None)
+        elif not applier.is_helm:
+            # Unlike kubectl apply, kubectl diff ignores unknown fields.
+            assert not (applier.kubectl("diff") and applier.kubectl("apply", "--dry-run=server")), details
     time.sleep(12)  # The grace period of the controller and the speaker.
     assert ingress_addresses(api.get("Service", "web")) == [ADDRESS]
     wait_until(lambda: find_owners([ADDRESS]).get(ADDRESS), "the speaker still announces the address")
-    assert {(0, True, True), (0, False, True), (2, False, True), (2, False, False)} <= set(outcomes), outcomes
+    assert outcomes[0] >= 3 and outcomes[2] >= 3, outcomes
 
 
 @pytest.mark.parametrize("options", [[], ["--server-side"]])
@@ -164,4 +198,4 @@ def test_an_applied_installation_is_no_change(control_plane, options):
     run("kubectl diff -f -", input=manifest)
     run("kubectl create clusterrolebinding viewer --clusterrole=metallb-tools-view --user=viewer")
     for user in [], ["--as=viewer"]:
-        assert "No Service addresses would change" in run(["metallb", "plan", "-f", "-", *user], input=manifest)
+        assert "No Service would lose" in run(["metallb", "plan", "-f", "-", *user], input=manifest)

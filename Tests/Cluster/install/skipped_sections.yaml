@@ -34,7 +34,7 @@ air-gapped:
 gitops:
   Flux: needs Flux
   Argo CD: test_argocd.py runs it
-  Check changes before you merge: needs a file of changed pools
+  Check changes before you merge: test_plan_files.py runs it
 uninstall:
   Remove a second installation: the installer tests run it
   Helm: the chart tests uninstall the chart

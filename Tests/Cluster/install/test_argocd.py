@@ -22,6 +22,7 @@ class ConfigurationRepository(Repository):
     def commit(self, *resources):
         self.resources = resources
         (self.directory / "metallb/config/resources.yaml").write_text(yaml.safe_dump_all(resources))
+        (self.directory / "metallb/config/kustomization.yaml").write_text("resources: [metallb.yaml, resources.yaml]")
         self.push()
 
     def assert_pruned(self):

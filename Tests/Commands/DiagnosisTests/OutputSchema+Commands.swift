@@ -157,7 +157,7 @@ extension OutputSchema {
       ("problems", .list(.string), "The errors in the change."),
       ("warnings", .list(.string), "The likely mistakes in the change, and what was not checked."),
       ("unverified", .list(.string), "The changed objects whose effect cannot be predicted."),
-      ("skipped", .list(.string), "The objects that cannot affect an address or a route."),
+      ("skipped", .list(.string), "The objects whose effect was not checked."),
     ])
 
   static let drainPlan: Self = Self(

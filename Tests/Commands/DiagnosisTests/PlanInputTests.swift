@@ -2,6 +2,7 @@ import Announcement
 import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
+import OperatorRendering
 import ServiceAssignment
 import Testing
 
@@ -60,20 +61,24 @@ struct PlanInputTests {
     ("crd.projectcalico.org BGPPeer /a", .notModeled),
     ("cilium.io CiliumLoadBalancerIPPool /a", .notModeled),
     ("policy.networking.k8s.io AdminNetworkPolicy /a", .notModeled),
-    ("example.org FQDNNetworkPolicy /a", .notModeled), ("example.org Widget /a", .unrelated),
+    ("example.org FQDNNetworkPolicy /a", .notModeled), ("example.org Widget /a", .notChecked),
     ("frrk8s.metallb.io FRRConfiguration other/a", .notModeled),
-    ("apps Deployment /app", .backend), ("apps Deployment other/app", .unrelated),
+    ("apps Deployment /app", .backend), ("apps Deployment other/app", .notChecked),
     ("apps DaemonSet kube-system/kube-proxy", .notModeled),
     (" ConfigMap kube-system/kube-proxy", .notModeled), (" ConfigMap /config", .modeled),
-    (" ConfigMap /dashboard", .unrelated), (" Secret /metallb-memberlist", .notModeled),
-    (" Secret /pull", .unrelated), (" Endpoints /web", .notModeled), (" Endpoints /a", .unrelated),
+    (" ConfigMap /dashboard", .notChecked), (" Secret /metallb-memberlist", .notModeled),
+    (" Secret /pull", .notChecked), (" Endpoints /web", .notModeled),
+    (" Endpoints /a", .notChecked),
     ("discovery.k8s.io EndpointSlice /web-1", .notModeled),
     ("networking.k8s.io NetworkPolicy /a", .notModeled),
-    ("networking.k8s.io NetworkPolicy other/a", .unrelated),
+    ("networking.k8s.io NetworkPolicy other/a", .notChecked),
     ("rbac.authorization.k8s.io Role /metallb-speaker", .notModeled),
-    ("rbac.authorization.k8s.io Role /a", .unrelated),
+    ("rbac.authorization.k8s.io Role /a", .notChecked),
     ("gateway.networking.k8s.io Gateway other/a", .notModeled),
-    ("argoproj.io Application argocd/a", .notModeled),
+    ("argoproj.io Application argocd/a", .notModeled), ("argoproj.io Rollout /app", .backend),
+    ("admissionregistration.k8s.io ValidatingAdmissionPolicyBinding /a", .notModeled),
+    ("kyverno.io ClusterPolicy /a", .notModeled), ("keda.sh ScaledObject /a", .notModeled),
+    ("autoscaling HorizontalPodAutoscaler /a", .notChecked),
   ])
   func `Each object that can affect an address or a route is covered`(
     object: String, coverage: PlanScope.Coverage
@@ -84,6 +89,39 @@ struct PlanInputTests {
       group: parts[0], version: "v1", kind: parts[1], plural: parts[1].lowercased() + "s")
     let target = scope.target(kind, NamespacedName(namespace: parts[2], name: parts[3]))
     #expect(scope.coverage(of: target) == coverage)
+  }
+
+  @Test(arguments: [
+    ("containers: [{image: new, env: [{name: a}]}], schedulerName: default-scheduler", false),
+    ("volumes: [{name: a, configMap: {name: a}}]", false), ("nodeName: a", true),
+    ("nodeSelector: {rack: a}", true), ("affinity: {nodeAffinity: {a: b}}", true),
+    ("tolerations: [{operator: Exists}]", true), ("runtimeClassName: a", true),
+    ("topologySpreadConstraints: [{maxSkew: 1}]", true),
+    ("containers: [{resources: {limits: {example.org/gpu: 1}}}]", true),
+    ("containers: [{ports: [{hostPort: 80}]}]", true),
+    ("volumes: [{persistentVolumeClaim: {claimName: a}}]", true),
+  ])
+  func `Only the settings that the scheduler considers move Pods`(spec: String, moves: Bool) throws
+  {
+    let pods = try ["containers: [{image: old, resources: {}}]", spec].map {
+      Workload(try JSONValue(yaml: "{kind: Pod, spec: {\($0)}}"))
+    }
+    #expect((pods[0].placement != pods[1].placement) == moves)
+  }
+
+  @Test func `The defaults of the CRDs are not omitted fields`() throws {
+    var count = 0
+    for definition in CustomResourceDefinitions.yaml {
+      for version in try JSONValue(yaml: definition.text)["spec"]?["versions"]?.arrayValue ?? [] {
+        let path = ["schema", "openAPIV3Schema", "properties", "spec", "properties"]
+        for (name, schema) in version[path: path]?.objectValue ?? [:] {
+          guard let value = schema["default"] else { continue }
+          count += 1
+          #expect(FieldOwner.defaults[name] == value, "\(definition.plural): \(name)")
+        }
+      }
+    }
+    #expect(count > 0)
   }
 
   @Test func `A Service that becomes Local needs an endpoint on an eligible node`() throws {

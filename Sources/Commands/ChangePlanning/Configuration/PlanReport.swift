@@ -14,7 +14,7 @@ package struct PlanReport: Sendable {
   package var warnings: [String]
   /// A sentence for each changed object whose effect cannot be predicted.
   package private(set) var unverified: [String] = []
-  /// The objects of the input that cannot affect an address or a route.
+  /// The objects of the input whose effect is not checked.
   package private(set) var skipped: [String] = []
   /// The numbers of affected Services, of comparisons of all routes or outlets, and of partly applied states that were checked.
   private(set) var workCounts = (services: 0, routes: 0, orders: 0)

@@ -25,11 +25,10 @@ package struct ChangeSet: Sendable {
   private(set) var denials: [String] = []
   /// A sentence for each change whose effect cannot be predicted.
   private(set) var unverified: [String] = []
-  /// The objects that cannot affect an address or a route.
+  /// The objects whose effect is not checked.
   private(set) var skipped: [String] = []
   /// The objects without a dry run, each with the reason.
   private var unchecked: [(object: String, reason: String)] = []
-  private var keptFields: [String] = []
   private var manifests: [String: (manifest: JSONValue?, isChanged: Bool)] = [:]
   private var knownFields: [String: KnownFields] = [:]
   private let scope: PlanScope
@@ -47,15 +46,9 @@ package struct ChangeSet: Sendable {
   }
 
   var warnings: [String] {
-    var warnings = unchecked.groups(by: \.reason).map { reason, members in
+    unchecked.groups(by: \.reason).map { reason, members in
       "the API server has not checked \(members.map(\.object).formattedList()) for invalid or unknown fields, or against admission policies: \(reason)"
     }
-    if !keptFields.isEmpty {
-      warnings.append(
-        "the plan keeps \(keptFields.formattedList()), as kubectl apply does, but a tool that uses server-side apply would remove each omitted field: to preview that, set the field to null"
-      )
-    }
-    return warnings
   }
 
   /// Records an object that cannot be sent to the API server at all.
@@ -69,8 +62,8 @@ package struct ChangeSet: Sendable {
   package mutating func addUnreadable(_ target: PlanTarget) {
     switch scope.coverage(of: target) {
     case .password: changedSecrets.insert(target.name.name)
-    case .backend: addChange(of: target, from: .none, to: target.manifest)
-    case .unrelated:
+    case .backend: addWorkload(target, scope.services(dependingOnUnreadable: target))
+    case .notChecked:
       skip(target)
       guard target.manifest != .none else { return }
       unchecked.append(("\(target)", "a dry run needs permission to read the object"))
@@ -86,14 +79,16 @@ package struct ChangeSet: Sendable {
 
   /// - Parameter dryRun: The outcome of the request, or nil if it is empty.
   package mutating func add(
-    _ target: PlanTarget, stored: JSONValue?, request: ClientSideApply, dryRun: DryRun?
+    _ target: PlanTarget, stored: JSONValue?, request: ApplyRequest, dryRun: DryRun?
   ) throws {
     let coverage = scope.coverage(of: target)
-    if coverage == .modeled {
-      keptFields += request.fieldsKeptFromServerSideApply.map { "\($0) of \(target)" }
+    for doubt in request.doubts where scope.isRelevant(target, from: stored, to: doubt.remainder) {
+      unverified.append(
+        "\(doubt.owner) has set \(doubt.fields.formattedList()) of \(target), which applying the file could either keep or reset: copy the stored value into the file, or remove it from the object"
+      )
     }
     guard let dryRun else {
-      return coverage == .unrelated ? skip(target) : recordOccurrence(of: target, isChanged: false)
+      return coverage == .notChecked ? skip(target) : recordOccurrence(of: target, isChanged: false)
     }
     var result = request.estimatedResult
     switch dryRun {
@@ -105,8 +100,8 @@ package struct ChangeSet: Sendable {
       unchecked.append(("\(target)", reason))
     case .failed(let reason): unverified.append("the dry run of \(target) failed: \(reason)")
     }
-    guard coverage != .unrelated else { return skip(target) }
-    let isChanged = request.changes(to: result)
+    guard coverage != .notChecked else { return skip(target) }
+    let isChanged = stored.map(ClientSideApply.content) != ClientSideApply.content(of: result)
     recordOccurrence(of: target, isChanged: isChanged)
     if isChanged { addChange(of: target, from: stored, to: result) }
   }
@@ -127,6 +122,14 @@ package struct ChangeSet: Sendable {
     unverified.append("the input has different versions of \(target): keep only one")
   }
 
+  private mutating func addWorkload(_ target: PlanTarget, _ services: [NamespacedName]) {
+    guard !services.isEmpty else { return skip(target) }
+    let names = services.map(\.description).formattedList()
+    unverified.append(
+      "Service \(names) may lose the Pods of \(target), or have them on nodes that do not announce it"
+    )
+  }
+
   private mutating func addChange(of target: PlanTarget, from old: JSONValue?, to new: JSONValue?) {
     switch scope.coverage(of: target) {
     case .modeled:
@@ -134,13 +137,15 @@ package struct ChangeSet: Sendable {
         target.kind == Service.resource
         ? .deleteService(target.name) : .delete(kind: target.kind.kind, name: target.name.name)
       changes.append(new.map { .put($0) } ?? deletion)
+      guard let old, let new else { return }
+      let settings = scope.podSettings(of: target, changedFrom: old, to: new)
+      guard !settings.isEmpty else { return }
+      unverified.append(
+        "the effect of changing \(settings.formattedList()) of \(target) on its Pods cannot be predicted"
+      )
     case .password:
-      let path = ["data", "password"]
-      if old?[path: path] != new?[path: path] { changedSecrets.insert(target.name.name) }
-    case .backend:
-      let services = scope.services(losingPodsOf: target, from: old, to: new).map(\.description)
-      guard !services.isEmpty else { return skip(target) }
-      unverified.append("Service \(services.formattedList()) may lose the Pods of \(target)")
+      if scope.isRelevant(target, from: old, to: new) { changedSecrets.insert(target.name.name) }
+    case .backend: addWorkload(target, scope.services(losingPodsOf: target, from: old, to: new))
     case .notModeled:
       let verb = new == .none ? "deleting" : old == .none ? "creating" : "changing"
       let advice =
@@ -148,7 +153,7 @@ package struct ChangeSet: Sendable {
         ? ": use --drain to preview the loss of a node"
         : new?.declaresHelmRelease == true ? ": pass the rendered manifests instead" : ""
       unverified.append("the effect of \(verb) \(target) cannot be predicted\(advice)")
-    case .unrelated: skip(target)
+    case .notChecked: skip(target)
     }
   }
 }

@@ -1,23 +1,25 @@
-package import KubernetesAPI
+import KubernetesAPI
 
 /// The request that `kubectl apply` sends for one object.
 ///
 /// kubectl compares the manifest with the stored object, and with the manifest that it applied last. It sets the fields
 /// that differ from the stored object, removes those that the manifest no longer has, and keeps all others.
-package struct ClientSideApply: Sendable {
-  private static let annotationPath = [
-    "metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration",
-  ]
+struct ClientSideApply: Sendable {
+  static let manager = "kubectl-client-side-apply"
+  static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
+  private static let annotationPath = ["metadata", "annotations", annotation]
 
   /// Whether ``body`` is a strategic merge patch, which merges some lists by key, instead of a JSON merge patch.
-  package let isStrategic: Bool
+  let isStrategic: Bool
   private let kind: String
   private let manifest: JSONValue
   private let stored: JSONValue?
-  private var patch = JSONObject()
+  private(set) var patch = JSONObject()
 
-  /// - Parameter stored: The object in the cluster, or nil if it does not exist.
-  package init(_ manifest: JSONValue, kind: ResourceKind, stored: JSONValue?) {
+  /// - Parameters:
+  ///   - stored: The object in the cluster, or nil if it does not exist.
+  ///   - last: The previous manifest. By default, it is the one that kubectl has recorded in the object.
+  init(_ manifest: JSONValue, kind: ResourceKind, stored: JSONValue?, last: JSONValue? = .none) {
     self.kind = kind.kind
     self.manifest = Self.normalized(manifest)
     self.stored = stored
@@ -25,15 +27,16 @@ package struct ClientSideApply: Sendable {
     isStrategic = ["", "apps", "batch", "admissionregistration.k8s.io"].contains(kind.group)
     guard let stored else { return }
     let text = stored[path: Self.annotationPath]?.stringValue
-    let last = text.flatMap { try? JSONValue(parsing: $0) }.map(Self.normalized)
-    patch = difference(from: stored, to: self.manifest, last: last, in: "")
+    let recorded = text.flatMap { try? JSONValue(parsing: $0) }.map(Self.normalized)
+    patch = difference(
+      from: stored, to: self.manifest, last: last == .none ? recorded : last, in: "")
   }
 
-  /// Whether the stored object already matches the manifest. Other requests can also turn out to change nothing.
-  package var isEmpty: Bool { stored != nil && patch.isEmpty }
+  /// Whether the stored object already matches the manifest.
+  var isEmpty: Bool { stored != nil && patch.isEmpty }
 
   /// The object to create, or the patch for the stored object.
-  package var body: JSONValue {
+  var body: JSONValue {
     var body = stored == nil ? manifest : .object(patch)
     if stored == nil { body[path: ["metadata", "resourceVersion"]] = JSONValue?.none }
     // The annotation counts toward the size limit of the object.
@@ -42,48 +45,27 @@ package struct ClientSideApply: Sendable {
   }
 
   /// The resulting object without the API server's defaults, for when no dry run is possible.
-  package var estimatedResult: JSONValue {
+  var estimatedResult: JSONValue {
     merging(stored == nil ? manifest : .object(patch), into: stored, in: "", field: "")
   }
 
-  /// Returns whether the result of the request differs from the stored object, other than in bookkeeping.
-  package func changes(to result: JSONValue) -> Bool {
-    func content(_ object: JSONValue) -> JSONValue {
-      var object = Self.normalized(object)
-      for key in ["managedFields", "resourceVersion", "generation"] {
-        object[path: ["metadata", key]] = JSONValue?.none
-      }
-      return object
+  /// Returns an object without the bookkeeping that every write changes.
+  static func content(of object: JSONValue) -> JSONValue {
+    var object = normalized(object)
+    for key in ["managedFields", "resourceVersion", "generation"] {
+      object[path: ["metadata", key]] = JSONValue?.none
     }
-    return stored.map(content) != content(result)
-  }
-
-  /// The fields of the spec that the manifest omits and that kubectl keeps, although a server-side apply has set them.
-  /// The tool that set them, such as Flux or Helm, would remove them.
-  package var fieldsKeptFromServerSideApply: [String] {
-    func omitted(_ owned: JSONValue?, _ value: JSONValue?, at path: String) -> [String] {
-      guard let owned else { return [] }
-      guard let value else { return [path] }
-      return (owned.objectValue ?? [:]).filter { $0.key.hasPrefix("f:") }.flatMap { member in
-        let key = String(member.key.dropFirst(2))
-        return omitted(member.value, value[key], at: "\(path).\(key)")
-      }
-    }
-    guard stored?[path: Self.annotationPath] == .none else { return [] }
-    let entries = stored?[path: ["metadata", "managedFields"]]?.arrayValue ?? []
-    return entries.filter { $0["operation"] == "Apply" }.flatMap {
-      omitted($0[path: ["fieldsV1", "f:spec"]], manifest["spec"] ?? [:], at: "spec")
-    }
+    return object
   }
 
   /// Removes what cannot be applied, and writes a Secret as it is stored. kubectl always sends annotations.
-  private static func normalized(_ object: JSONValue) -> JSONValue {
+  static func normalized(_ object: JSONValue) -> JSONValue {
     var object = object
     if object["status"] != .none { object["status"] = JSONValue?.none }
     var metadata = object["metadata"]?.objectValue ?? [:]
     metadata.removeValue(forKey: "creationTimestamp")
     var annotations = metadata["annotations"].flatMap { $0.isNull ? .none : $0 } ?? [:]
-    if annotations[annotationPath[2]] != .none { annotations[annotationPath[2]] = JSONValue?.none }
+    if annotations[annotation] != .none { annotations[annotation] = JSONValue?.none }
     metadata["annotations"] = annotations
     object["metadata"] = .object(metadata)
     if object["kind"] == "Secret", let texts = object["stringData"]?.objectValue,

@@ -4,7 +4,7 @@ package import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
 
-/// Decides which objects can affect an address or a route, and whether a plan can predict how.
+/// Decides which objects can determine an address or its announcement, and whether a plan can predict how.
 package struct PlanScope: Sendable {
   package enum Coverage: Sendable, Hashable {
     /// The plan predicts the effect of a change.
@@ -15,7 +15,8 @@ package struct PlanScope: Sendable {
     case backend
     /// Any change is not verified.
     case notModeled
-    case unrelated
+    /// The API server validates the object, but the plan does not consider its effect.
+    case notChecked
   }
 
   /// The kinds that a plan models, in the versions that it reads.
@@ -25,7 +26,7 @@ package struct PlanScope: Sendable {
   /// The kinds that run Pods. Like the following sets, it has the API group before each kind.
   private static let workloadKinds: Set = [
     "/Pod", "/ReplicationController", "apps/Deployment", "apps/DaemonSet", "apps/StatefulSet",
-    "apps/ReplicaSet",
+    "apps/ReplicaSet", "argoproj.io/Rollout", "apps.openshift.io/DeploymentConfig",
   ]
   /// The other kinds on which MetalLB's components depend in their namespace.
   private static let installationKinds: Set = [
@@ -38,7 +39,6 @@ package struct PlanScope: Sendable {
   private static let sharedKinds: Set = [
     "apiextensions.k8s.io/CustomResourceDefinition", "rbac.authorization.k8s.io/ClusterRole",
     "rbac.authorization.k8s.io/ClusterRoleBinding", "scheduling.k8s.io/PriorityClass",
-    "admissionregistration.k8s.io/ValidatingWebhookConfiguration",
     "security.openshift.io/SecurityContextConstraints", "olm.operatorframework.io/ClusterExtension",
   ]
   /// The kinds that configure the nodes or their network, occupy addresses, or make a controller write Services.
@@ -48,8 +48,11 @@ package struct PlanScope: Sendable {
     "gateway.networking.k8s.io/Gateway", "kustomize.toolkit.fluxcd.io/Kustomization",
     "argoproj.io/ApplicationSet",
   ]
-  /// The API groups, with their subgroups, in which other projects configure networks, routes and traffic policies.
-  private static let networkGroups = [
+  /// The API groups, with their subgroups, that configure networks, routes, traffic policies, nodes or the admission of
+  /// Pods.
+  private static let clusterGroups = [
+    "admissionregistration.k8s.io", "kyverno.io", "gatekeeper.sh", "nfd.k8s-sigs.io",
+    "machineconfiguration.openshift.io",
     "policy.networking.k8s.io", "cilium.io", "isovalent.com", "projectcalico.org", "tigera.io",
     "antrea.io", "ovn.org", "kubeovn.io", "cni.cncf.io", "nmstate.io", "network.openshift.io",
     "ingressnodefirewall.openshift.io", "networking.k8s.aws", "vpcresources.k8s.aws", "purelb.io",
@@ -61,9 +64,15 @@ package struct PlanScope: Sendable {
   /// The Services that have an address, keyed by namespace.
   private let exposedServices: [String: [Service]]
   private let passwordSecrets: Set<String>
+  /// The names of the Services to which the input gives `externalTrafficPolicy: Local`.
+  private let localNames: Set<String>
 
-  /// - Parameter contextNamespace: The namespace of the kubeconfig's context.
-  package init(_ state: ClusterState, contextNamespace: String) {
+  /// - Parameters:
+  ///   - contextNamespace: The namespace of the kubeconfig's context.
+  ///   - input: The objects to apply.
+  package init(_ state: ClusterState, contextNamespace: String, input: [JSONValue] = []) {
+    localNames = Set(
+      input.filter { $0["spec"]?["externalTrafficPolicy"] == "Local" }.map(\.namespacedName.name))
     cluster = state.cluster
     self.contextNamespace = contextNamespace
     exposedServices = Dictionary(
@@ -97,51 +106,89 @@ package struct PlanScope: Sendable {
     if Self.modeledKinds.contains(where: { $0.group == kind.group && $0.kind == kind.kind }) {
       // MetalLB ignores its resources in other namespaces. Applying one is a mistake that the plan reports.
       let isIgnored = kind.isMetalLBKind && !isInstalledHere
-      return isIgnored && target.manifest == .none ? .unrelated : .modeled
+      return isIgnored && target.manifest == .none ? .notChecked : .modeled
     }
     if kind == Secret.resource, isInstalledHere {
       if passwordSecrets.contains(name) { return .password }
       let hooks = cluster.sources.l2Advertisements.compactMap(\.spec?.extensions?.floatingIPHook)
       let isUsed = name.contains("memberlist") || hooks.contains { $0.secretName == name }
-      return isUsed ? .notModeled : .unrelated
+      return isUsed ? .notModeled : .notChecked
     }
     let key = "\(kind.group)/\(kind.kind)"
     let services = exposedServices[target.name.namespace, default: []]
     if Self.workloadKinds.contains(key) {
       let isProxy = target.name.namespace == "kube-system" && name.hasPrefix("kube-proxy")
-      return isInstalledHere || isProxy ? .notModeled : services.isEmpty ? .unrelated : .backend
+      return isInstalledHere || isProxy ? .notModeled : services.isEmpty ? .notChecked : .backend
     }
     let header: JSONValue = ["apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind)]
     let isRelated =
       kind.isMetalLBKind || Self.clusterKinds.contains(key) || header.declaresHelmRelease
-      || Self.configuresNetwork(kind)
+      || Self.configuresCluster(kind)
       || Self.installationKinds.contains(key) && isInstalledHere
       || Self.sharedKinds.contains(key) && Self.mentionsInstallation(name)
-      || services.contains { Self.mayChangeEndpoints(of: $0, key, target) }
-    return isRelated ? .notModeled : .unrelated
+      || services.contains { mayChangeEndpoints(of: $0, key, target) }
+    return isRelated ? .notModeled : .notChecked
   }
 
-  /// Returns the Services with an address whose Pods a workload runs before a change, but not afterward.
-  ///
-  /// - Parameter old: The stored workload, or nil if it is unknown. It then counts as running the Pods in its manifest,
-  ///   or those of any Service if it is deleted.
-  package func services(losingPodsOf target: PlanTarget, from old: JSONValue?, to new: JSONValue?)
+  /// Returns whether a difference between two versions of an object can determine an address or its announcement.
+  func isRelevant(_ target: PlanTarget, from old: JSONValue?, to new: JSONValue?) -> Bool {
+    switch coverage(of: target) {
+    case .modeled, .notModeled: true
+    case .password: old?["data"]?["password"] != new?["data"]?["password"]
+    case .backend: !services(losingPodsOf: target, from: old, to: new).isEmpty
+    case .notChecked: false
+    }
+  }
+
+  /// Returns the Services with an address for which a change of a workload can remove the last Pod that counts. With
+  /// `externalTrafficPolicy: Local`, only the Pods on nodes that may announce the address count.
+  func services(losingPodsOf target: PlanTarget, from old: JSONValue?, to new: JSONValue?)
     -> [NamespacedName]
   {
-    func selects(_ service: Service, _ workload: JSONValue) -> Bool {
-      let pod = target.kind == Pod.resource ? workload : workload["spec"]?["template"]
-      let labels = pod?["metadata"]?["labels"]
-      let selector = service.spec?.selector ?? [:]
-      return !selector.isEmpty && selector.allSatisfy { labels?[$0.key]?.stringValue == $0.value }
-    }
-    func isRunning(_ workload: JSONValue?) -> Bool {
-      workload?["spec"]?["replicas"]?.integerValue != 0
-    }
+    guard let old = old.map(Workload.init) else { return [] }
+    let new = new.map(Workload.init)
     return exposedServices[target.name.namespace, default: []].filter { service in
-      let wasSelected = (old ?? new).map { selects(service, $0) } ?? true
-      let isSelected = new.map { selects(service, $0) } ?? false
-      return wasSelected && isRunning(old) && !(isSelected && isRunning(new))
+      guard old.serves(service) else { return false }
+      guard let new, new.serves(service) else { return true }
+      let moves = old.placement != new.placement
+      return isLocal(service)
+        ? moves || new.replicas < old.replicas : moves && !new.keepsPodsDuringUpdate
     }.map(\.namespacedName)
+  }
+
+  /// Returns the Services that may lose Pods if the stored version of a workload is unknown. It counts as running the
+  /// Pods in its manifest, or those of any Service if it is deleted.
+  func services(dependingOnUnreadable target: PlanTarget) -> [NamespacedName] {
+    exposedServices[target.name.namespace, default: []].filter { service in
+      guard let new = target.manifest.map(Workload.init) else { return true }
+      let mayFitNoNode = !new.keepsPodsDuringUpdate && new.placement.contains { !$0.isEmpty }
+      return new.replicas == 0 || new.serves(service) && (isLocal(service) || mayFitNoNode)
+    }.map(\.namespacedName)
+  }
+
+  /// Returns the changed labels and annotations of a Namespace that can decide whether or where its Pods run. In MetalLB's
+  /// namespace, each of them counts, because any admission policy or injector can select it.
+  func podSettings(of target: PlanTarget, changedFrom old: JSONValue, to new: JSONValue) -> [String]
+  {
+    let isInstalledHere = target.name.name == cluster.location.namespace
+    guard target.kind == Namespace.resource,
+      isInstalledHere || exposedServices[target.name.name] != nil
+    else { return [] }
+    let prefixes = [
+      "pod-security.kubernetes.io/enforce", "scheduler.alpha.kubernetes.io/",
+      "openshift.io/node-selector",
+    ]
+    let versions = [old, new].map(ClientSideApply.normalized)
+    return ["labels", "annotations"].flatMap { section -> [String] in
+      let maps: [JSONObject] = versions.map { $0["metadata"]?[section]?.objectValue ?? [:] }
+      return Set(maps.flatMap(\.keys)).sorted().filter { key in
+        maps[0][key] != maps[1][key] && (isInstalledHere || prefixes.contains { key.hasPrefix($0) })
+      }
+    }
+  }
+
+  private func isLocal(_ service: Service) -> Bool {
+    service.spec?.externalTrafficPolicy == .local || localNames.contains(service.metadata.name)
   }
 
   private func coverage(ofConfigMap target: PlanTarget) -> Coverage {
@@ -157,11 +204,11 @@ package struct PlanScope: Sendable {
     let mayBeRead =
       Self.mentionsInstallation(name.name) || name.name == LegacyDocument.configMapName
     let isProxy = name == NamespacedName(namespace: "kube-system", name: "kube-proxy")
-    return isInstalledHere && mayBeRead || isProxy ? .notModeled : .unrelated
+    return isInstalledHere && mayBeRead || isProxy ? .notModeled : .notChecked
   }
 
-  private static func configuresNetwork(_ kind: ResourceKind) -> Bool {
-    networkGroups.contains(where: kind.belongs) || kind.kind.contains("BGP")
+  private static func configuresCluster(_ kind: ResourceKind) -> Bool {
+    clusterGroups.contains(where: kind.belongs) || kind.kind.contains("BGP")
       || kind.kind.hasSuffix("NetworkPolicy") && kind.group != "networking.k8s.io"
   }
 
@@ -169,7 +216,7 @@ package struct PlanScope: Sendable {
     name.contains("metallb") || name.contains("frr-")
   }
 
-  private static func mayChangeEndpoints(of service: Service, _ kind: String, _ target: PlanTarget)
+  private func mayChangeEndpoints(of service: Service, _ kind: String, _ target: PlanTarget)
     -> Bool
   {
     let name = service.metadata.name
@@ -177,7 +224,8 @@ package struct PlanScope: Sendable {
     return switch kind {
     case "/Endpoints": target.name.name == name
     case "discovery.k8s.io/EndpointSlice": (owner?.stringValue ?? name) == name
-    default: kind == "networking.k8s.io/NetworkPolicy"
+    case "autoscaling/HorizontalPodAutoscaler": isLocal(service)
+    default: ["networking.k8s.io/NetworkPolicy", "keda.sh/ScaledObject"].contains(kind)
     }
   }
 }
