@@ -120,6 +120,9 @@ def is_served(stored):
 
 def start_components(plane, applier):
     create_configuration(plane)
+    # Helm does not adopt existing objects.
+    for kind in "IPAddressPool", "L2Advertisement":
+        plane.api.delete(kind, "pool")
     network = SpeakerNetwork(plane)
     network.create_nodes([1])
     binary = shutil.which("metallb")
