@@ -66,12 +66,18 @@ import Testing
       ])
   }
 
-  @Test func `OpenShift's Prometheus sends its own token only to verified servers`() throws {
-    var input = try WorkloadsTests.input(.openshift) { _ in }
-    input.environment.monitors = .services
-    let endpoints = try Workloads.render(input).flatMap {
-      $0.value[path: ["spec", "endpoints"]]?.arrayValue ?? []
-    }
+  @Test(
+    arguments: [Platform.kubernetes, .openshift], [OperatorEnvironment.Monitors.services, .pods])
+  func `Prometheus sends its own token only to verified servers`(
+    platform: Platform, monitors: OperatorEnvironment.Monitors
+  ) throws {
+    var input = try WorkloadsTests.input(platform) { _ in }
+    input.backend = .frrK8s
+    input.environment.monitors = monitors
+    let objects = try Workloads.render(input)
+    let field = monitors == .pods ? "podMetricsEndpoints" : "endpoints"
+    let endpoints = objects.flatMap { $0.value[path: ["spec", field]]?.arrayValue ?? [] }
+    #expect(objects.contains { $0.name.name == ObjectName.metricsTokenSecret })
     try #require(!endpoints.isEmpty)
     for endpoint in endpoints {
       let isVerified = endpoint[path: ["tlsConfig", "insecureSkipVerify"]] == .bool(false)
@@ -377,6 +383,7 @@ import Testing
         "+Service controller-monitor-service", "+Service speaker-monitor-service",
         "+Service frr-k8s-monitor-service", "+ServiceMonitor controller-monitor",
         "+ServiceMonitor speaker-monitor", "+ServiceMonitor frr-k8s-monitor",
+        "+Secret metrics-token",
         "+Service metallb-operator-monitor-service", "+ServiceMonitor metallb-operator-monitor",
         "+Service metallb-webhook-server-monitor-service",
         "+ServiceMonitor metallb-webhook-server-monitor",

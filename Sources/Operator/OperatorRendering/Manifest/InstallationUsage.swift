@@ -18,12 +18,14 @@ struct InstallationUsage {
   let marksPodsNotReady: Bool
 
   func uses(account: String) -> Bool {
+    let setting = variables.last { $0.name == "DEPLOY_SERVICEMONITORS" }?.value
+    let isAutomatic = setting == "auto" || platform == .openshift && setting != "false"
     let hasServiceMonitors =
-      platform == .openshift && hasCRD(Monitors.serviceMonitor.plural, group: Monitors.group)
-      && !variables.contains(EnvVar(name: "DEPLOY_SERVICEMONITORS", value: "false"))
+      setting == "true"
+      || isAutomatic && hasCRD(Monitors.serviceMonitor.plural, group: Monitors.group)
     switch account {
     case ServiceAccountName.frrK8s: return usesFRRK8s
-    case ServiceAccountName.openShiftPrometheus: return hasServiceMonitors
+    case ServiceAccountName.openShiftPrometheus: return platform == .openshift && hasServiceMonitors
     case ServiceAccountName.metricsReader:
       return hasServiceMonitors
         || variables.contains(EnvVar(name: "DEPLOY_PODMONITORS", value: "true"))

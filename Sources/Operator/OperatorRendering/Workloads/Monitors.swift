@@ -44,12 +44,12 @@ package enum Monitors {
       type: "kubernetes.io/service-account-token")
   }
 
-  /// OpenShift's Prometheus has a privileged token, which it must not send to a server that it cannot verify.
+  /// Prometheus has a privileged token, which it must not send to a server that it cannot verify.
   private static func usesMetricsToken(_ target: MetricsTarget, _ input: RenderingInput) -> Bool {
     switch input.environment.monitors {
     case .none: false
     case .pods: true
-    case .services: input.platform == .openshift && !target.hasIssuedCertificate(input)
+    case .services: !target.hasIssuedCertificate(input)
     }
   }
 
