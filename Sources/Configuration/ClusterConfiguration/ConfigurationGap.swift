@@ -40,6 +40,11 @@ package struct ConfigurationGap: Sendable, Hashable {
   /// The Services that this node may announce over BGP with the source.
   package var bgp: [Scope] = []
 
+  /// Whether the source can define only peers, and therefore no route.
+  package var definesOnlyPeers: Bool {
+    source.reference.kind == BGPPeer.resource.kind || source.entry?.hasPrefix("peers[") == true
+  }
+
   package init(_ source: ConfigurationObject, cause: Cause, mayDefinePool: Bool = false) {
     self.source = source
     self.cause = cause

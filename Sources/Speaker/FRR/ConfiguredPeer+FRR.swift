@@ -3,7 +3,11 @@ import NetworkAddresses
 
 extension ConfiguredPeer {
   /// The name prefix of the neighbor's route maps in FRR: the address or interface, followed by the VRF.
-  var frrIdentifier: String { vrf.isEmpty ? frrName : "\(frrName)-\(vrf)" }
+  var frrIdentifier: String { Self.frrIdentifier(name: frrName, vrf: vrf) }
+
+  static func frrIdentifier(name: String, vrf: String) -> String {
+    vrf.isEmpty ? name : "\(name)-\(vrf)"
+  }
 
   /// The name that identifies the peer in FRR's `neighbor` lines.
   var frrName: String {

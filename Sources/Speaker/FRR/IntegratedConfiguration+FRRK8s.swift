@@ -21,11 +21,12 @@ extension IntegratedConfiguration {
   package func frrK8sSpec(
     hostname: String, passwords: FRRK8sPasswordSource
   ) -> FRRConfiguration.Spec {
-    FRRConfiguration.Spec(
+    let spec = FRRConfiguration.Spec(
       bgp: FRRConfiguration.BGP(
         routers: routers.map { $0.frrK8sRouter(passwords) },
         bfdProfiles: bfdProfiles.isEmpty ? nil : bfdProfiles.map(\.frrK8sProfile)),
       nodeSelector: LabelSelector(matchLabels: ["kubernetes.io/hostname": hostname]))
+    return inherited?.completing(spec) ?? spec
   }
 }
 

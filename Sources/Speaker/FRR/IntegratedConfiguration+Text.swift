@@ -18,6 +18,7 @@ extension IntegratedConfiguration {
       blocks.append(["bfd"] + bfdProfiles.flatMap(\.lines) + ["exit"])
     }
     blocks += routers.map(\.lines)
+    if let inherited { blocks = inherited.completing(blocks) }
     if let extras = ExtraConfiguration(extras) {
       blocks = blocks.map(extras.removingReplacedLines).filter { !$0.isEmpty }
       return Self.text(of: blocks) + "\(Self.extrasMarker)\n\(extras.text)\n"

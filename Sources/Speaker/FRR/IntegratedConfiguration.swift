@@ -35,6 +35,8 @@ package struct IntegratedConfiguration: Sendable, Hashable {
   let bfdProfiles: [ConfiguredBFDProfile]
   /// Extra configuration from the user, included verbatim.
   let extras: String
+  /// The previous speaker's configuration, if parts of it may still be needed.
+  let inherited: InheritedConfiguration?
   /// The problems that caused peers to be excluded from the configuration.
   package let problems: [ConfigurationProblem]
 
@@ -46,7 +48,8 @@ package struct IntegratedConfiguration: Sendable, Hashable {
   ///   - announcements: The node's announcements, in any order.
   package init(
     hostname: String, logLevel: LogLevel = .informational, peers: [ConfiguredPeer],
-    identifier: IPv4Address? = nil, announcements: [RouteAnnouncement], extras: String = ""
+    identifier: IPv4Address? = nil, announcements: [RouteAnnouncement], extras: String = "",
+    inherited: InheritedConfiguration? = nil
   ) {
     self.hostname = hostname
     self.logLevel = logLevel
@@ -65,6 +68,11 @@ package struct IntegratedConfiguration: Sendable, Hashable {
     self.problems = problems
     let routes = Self.routes(announcements)
     let tagsByClass = RouteClass.tags(for: Set(routes.map { $0.routeClass }))
+    self.inherited = inherited.map { inherited in
+      var inherited = inherited
+      for route in routes { inherited.currentTags[route.prefix] = tagsByClass[route.routeClass] }
+      return inherited
+    }
     routers = Dictionary(grouping: accepted, by: \.vrf).map { vrf, peers in
       BGPInstance(
         vrf: vrf, peers: peers, identifier: identifier, routes: routes, tagsByClass: tagsByClass)

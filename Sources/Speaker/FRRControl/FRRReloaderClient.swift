@@ -34,6 +34,11 @@ package struct FRRReloaderClient: Sendable {
     self.timeout = timeout
   }
 
+  /// The configuration that a speaker in this Pod has last submitted, or nil if there is none.
+  package var submittedText: String? {
+    try? String(contentsOf: URL(filePath: configurationFile), encoding: .utf8)
+  }
+
   /// Submits a configuration and waits for the reloader's result. Calls must not overlap, because a result does not
   /// identify its configuration.
   package func apply(_ text: String) async throws(CancellationError) -> Outcome {

@@ -157,6 +157,14 @@ import Testing
     speaker.desiredLayer2Status(of: key, exists: true, hasRecord: false, now: now)
   }
 
+  @Test mutating func `A Service without endpoints has no unknown routes`() throws {
+    try configure { $0.communities = [] }
+    start()
+    #expect(speaker.addressesWithUnknownRoutes == [address])
+    send(.service(key, assigned(address, to: key), UsableEndpoints(hasAny: false, nodes: [])))
+    #expect(speaker.addressesWithUnknownRoutes.isEmpty)
+  }
+
   @Test(arguments: rows)
   mutating func `An invalid source blocks the speaker only if an address depends on it`(row: Row)
     throws
@@ -171,6 +179,10 @@ import Testing
     #expect(speaker.isConfigurationComplete == row.missing.isEmpty)
     #expect(hasCompletedRoutes == row.missing.isEmpty)
     #expect(speaker.announceableAddresses(of: key) == [address])
+    let lacksOnlyPeers = row.testDescription.contains(/^peer|BFDProfile|Secret/)
+    #expect(
+      speaker.addressesWithUnknownRoutes
+        == (row.missing.contains(.bgp) && !lacksOnlyPeers ? [address] : []))
     let published = try #require(SpeakerMetadata(decoding: speaker.encodedMetadata))
     #expect(published.flags.contains(.incompleteRoutes) == row.missing.contains(.bgp))
     #expect(

@@ -53,6 +53,28 @@ struct LiveFRRTests {
     $0.dynamicASN = "external"
   }
 
+  @Test func `An inherited neighbor keeps its session while routes change`() async throws {
+    try await FRRTestInstance.withLink(router: Self.passiveNeighborLines) { node, router in
+      var reloader = node.reloader
+      let (kept, summary) = (
+        route("198.51.100.1", Self.communityAttributes), "show bgp summary json"
+      )
+      try await apply(configurationText([peer()], [kept, route("198.51.100.2")]), &reloader)
+      try await router.waitForOutput(summary) { $0.contains("\"pfxRcd\":2") }
+      let previous = FRRReloaderClient(configurationFile: reloader.configurationFile).submittedText
+      let configuration = IntegratedConfiguration(
+        hostname: "node", peers: try configuredPeers([FRRTesting.peer("valid", "192.0.2.3")]),
+        announcements: [kept], inherited: InheritedConfiguration(.text(try #require(previous))))
+      try await apply(configuration.text, &reloader)
+      try await router.waitForOutput(summary) {
+        $0.contains("\"pfxRcd\":1") && $0.contains("\"connectionsDropped\":0")
+      }
+      try await router.waitForOutput("show bgp ipv4 unicast 198.51.100.1/32") {
+        $0.contains("64512:7")
+      }
+    }
+  }
+
   @Test func `A route is added, changed and withdrawn without the reload tool`()
     async throws
   {

@@ -27,13 +27,13 @@ import Timekeeping
     let backgroundServices: [any ServiceLifecycle.Service] = []
     let watches: [Watch<FRRReconciler.Key>] = []
     let applyCount = Mutex(0)
-    let hasPeers = Mutex(false)
+    let previous = Mutex<InheritedConfiguration.Content?>(nil)
     /// The reconciler that receives a resync while the next configuration is applied.
     let resyncTarget = Mutex<FRRReconciler?>(nil)
 
     func readSessions() -> [FRRSessionState]? { nil }
 
-    func mayHavePeers() -> Bool { hasPeers.withLock { $0 } }
+    func currentConfiguration() -> InheritedConfiguration.Content? { previous.withLock { $0 } }
 
     func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome {
       applyCount.withLock { $0 += 1 }
@@ -67,18 +67,16 @@ import Timekeeping
     return reconciler
   }
 
-  @Test(arguments: [false, true])
-  func `A partial configuration is applied only to an FRR without peers`(hasPeers: Bool)
+  @Test func `A partial configuration is applied once FRR's previous configuration is known`()
     async throws
   {
     let frr = FakeFRRInstance()
-    frr.hasPeers.withLock { $0 = hasPeers }
     let reconciler = makeReconciler(for: frr)
     reconciler.acceptPartialRoutes()
     _ = try await reconciler.reconcile(.configuration)
-    let partialCount = frr.applyCount.withLock { $0 }
-    #expect(partialCount == (hasPeers ? 0 : 1))
-    reconciler.completeInitialRoutes()
+    let earlyCount = frr.applyCount.withLock { $0 }
+    #expect(earlyCount == 0)
+    frr.previous.withLock { $0 = .empty }
     _ = try await reconciler.reconcile(.configuration)
     let finalCount = frr.applyCount.withLock { $0 }
     #expect(finalCount == 1)

@@ -13,9 +13,9 @@ import Testing
 /// Tests a speaker with the frr-k8s backend at the API level. The test writes the objects that frr-k8s would write.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerFRRK8sTests {
   private func withFixture(
-    isExclusive: Bool = false, _ body: (SpeakerFixture) async throws -> Void
+    nodes: Int = 1, isExclusive: Bool = false, _ body: (SpeakerFixture) async throws -> Void
   ) async throws {
-    try await SpeakerFixture.with(nodes: 1, advertisement: nil, isExclusive: isExclusive) {
+    try await SpeakerFixture.with(nodes: nodes, advertisement: nil, isExclusive: isExclusive) {
       fixture in
       _ = try await fixture.client.create(
         BGPPeer(
@@ -109,6 +109,51 @@ import Testing
         advertisedPrefixes(in: try await waitForConfiguration(in: fixture) { _ in true }) == [
           address
         ])
+    }
+  }
+
+  @Test(arguments: [false, true])
+  func `The routes to a valid peer stay current while another peer is invalid`(hasWorked: Bool)
+    async throws
+  {
+    @Sendable func routes(_ object: FRRConfiguration?) -> [String: Set<String>] {
+      let neighbors = object?.spec?.bgp?.routers?.first?.neighbors ?? []
+      return neighbors.reduce(into: [:]) {
+        $0[$1.address ?? ""] = Set($1.toAdvertise?.allowed?.prefixes ?? [])
+      }
+    }
+    // Without gossip, the only speaker of a cluster would not wait for the invalid peer.
+    try await withFixture(nodes: 2) { fixture in
+      let (client, namespace) = (fixture.client, fixture.namespace)
+      let old = "\(fixture.address)/32"
+      let address = try #require(
+        IPAddress(old == "203.0.113.200/32" ? "203.0.113.201" : "203.0.113.200"))
+      let new = "\(address)/32"
+      var spec = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.2")
+      spec.bfdProfile = hasWorked ? nil : "missing"
+      _ = try await client.create(
+        BGPPeer(metadata: ObjectMeta(name: "other", namespace: namespace), spec: spec))
+      try await withSpeaker(fixture) {
+        _ = try await waitForConfiguration(in: fixture) { routes($0)["192.0.2.1"] == [old] }
+      }
+      _ = try await client.patch(
+        BGPPeer.resource, "other", namespace: namespace, .merge(["spec": ["bfdProfile": "missing"]])
+      )
+
+      try await fixture.createService("new", at: address)
+      try await withSpeaker(fixture) {
+        let added = try await waitForConfiguration(in: fixture) {
+          routes($0)["192.0.2.1"] == [old, new]
+        }
+        #expect(routes(added)["192.0.2.2"] == (hasWorked ? [old] : nil))
+        try await client.delete(Service.self, "web", namespace: namespace)
+        let withdrawn = try await waitForConfiguration(in: fixture) {
+          routes($0)["192.0.2.1"] == [new]
+        }
+        #expect(routes(withdrawn)["192.0.2.2"] == (hasWorked ? [] : nil))
+        try await client.delete(BGPPeer.self, "other", namespace: namespace)
+        _ = try await waitForConfiguration(in: fixture) { routes($0) == ["192.0.2.1": [new]] }
+      }
     }
   }
 

@@ -39,7 +39,26 @@ extension SpeakerStateMachine {
   /// Returns the protocols for which a source that this speaker lacks may announce a Service.
   package func missingConfiguration(of key: NamespacedName) -> MissingConfiguration {
     guard let gaps = completeness.gaps, !gaps.isEmpty else { return [] }
-    let snapshot = snapshot(of: key)
+    return missingConfiguration(of: snapshot(of: key), gaps: gaps)
+  }
+
+  /// The addresses that this node may have to announce over BGP because of a pool or an advertisement that it lacks.
+  package var addressesWithUnknownRoutes: Set<IPAddress> {
+    let gaps = (completeness.gaps ?? []).filter { !$0.definesOnlyPeers }
+    guard !gaps.isEmpty else { return [] }
+    return Set(
+      completeness.affectedServices.keys.flatMap { key -> [IPAddress] in
+        let snapshot = self.snapshot(of: key)
+        guard snapshot.hasEndpoint(reachableFrom: settings.policy.node),
+          missingConfiguration(of: snapshot, gaps: gaps).contains(.bgp)
+        else { return [] }
+        return snapshot.info?.addresses ?? []
+      })
+  }
+
+  private func missingConfiguration(of snapshot: ServiceSnapshot, gaps: [ConfigurationGap])
+    -> MissingConfiguration
+  {
     guard let info = snapshot.info, !info.addresses.isEmpty else { return [] }
     var missing: MissingConfiguration = []
     for gap in gaps {

@@ -24,8 +24,8 @@ protocol FRRInstance: Sendable {
   /// Returns the state of the sessions, or nil if it is unknown.
   func readSessions() async throws -> [FRRSessionState]?
 
-  /// Returns whether FRR may have peers from a previous speaker.
-  func mayHavePeers() -> Bool
+  /// Returns the configuration that FRR has been given, or nil if it is unknown.
+  func currentConfiguration() -> InheritedConfiguration.Content?
 
   /// Applies a configuration. Returns once the outcome is known.
   func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome

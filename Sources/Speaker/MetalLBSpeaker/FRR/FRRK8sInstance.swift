@@ -99,11 +99,11 @@ final class FRRK8sInstance: FRRInstance {
     return sessionStates.store.list().ifComplete?.compactMap { FRRSessionState($0) }
   }
 
-  func mayHavePeers() -> Bool {
+  func currentConfiguration() -> InheritedConfiguration.Content? {
     switch configurations.store.lookup(configurationName) {
-    case .present(let object): object.spec?.bgp?.routers?.isEmpty == false
-    case .absent: false
-    case .unknown: true
+    case .present(let object): object.spec.map { .spec($0) } ?? .empty
+    case .absent: .empty
+    case .unknown: nil
     }
   }
 

@@ -1,3 +1,4 @@
+import Announcement
 import BGP
 import ClusterConfiguration
 import ConfigurationWatch
@@ -20,6 +21,8 @@ extension FRRReconciler {
   private static let startupRetryInterval = Duration.seconds(1)
   /// The retry interval after `startupTimeout`. It is longer because each attempt starts a process.
   private static let outageRetryInterval = Duration.seconds(10)
+  /// The interval for checking inherited routes. Their Services may have no current routes whose change would be reported.
+  private static let inheritedRoutesInterval = Duration.seconds(5)
   /// The maximum number of Services that receive an event for a single FRR error.
   private static let maximumEventsPerError = 20
 
@@ -29,10 +32,15 @@ extension FRRReconciler {
     let hasRoutes = snapshot.hasInitialRoutes || snapshot.hasPartialRoutes
     guard isShuttingDown || snapshot.peers != nil && hasRoutes, !shutdownComplete.isOpen
     else { return .done }
+    var inherited: InheritedConfiguration?
     if !isShuttingDown, !snapshot.hasInitialRoutes {
-      // FRR may still be starting, or may restart without its configuration.
-      guard !frr.mayHavePeers() else { return .requeue(after: Self.startupRetryInterval) }
-      state.withLock { $0.hasInitialRoutes = true }
+      inherited =
+        snapshot.inherited ?? frr.currentConfiguration().map { InheritedConfiguration($0) }
+      guard inherited != nil else { return .requeue(after: Self.startupRetryInterval) }
+      inherited?.update(
+        validPeers: snapshot.peers ?? [],
+        addressesWithUnknownRoutes: core.read { $0.addressesWithUnknownRoutes })
+      state.withLock { [inherited] in $0.inherited = inherited }
     }
     let delay = snapshot.lastApplyTime.map { $0 + frr.minimumApplyInterval - time.now } ?? .zero
     if delay > .zero, !isShuttingDown { return .requeue(after: delay) }
@@ -46,7 +54,8 @@ extension FRRReconciler {
     let routes = isShuttingDown ? [:] : snapshot.routes
     let configuration = IntegratedConfiguration(
       hostname: options.nodeName, logLevel: options.frr.logLevel, peers: peers,
-      identifier: snapshot.routerID, announcements: routes.values.flatMap { $0 }, extras: extras)
+      identifier: snapshot.routerID, announcements: routes.values.flatMap { $0 }, extras: extras,
+      inherited: inherited)
     let isNew = configuration != snapshot.appliedConfiguration
     let outcome = isNew ? try await frr.apply(configuration) : .applied
     let now = time.now
@@ -67,7 +76,9 @@ extension FRRReconciler {
         reportContinuation.yield(PeerReport(peer: peer.name, event: .synchronized))
       }
       if isShuttingDown { shutdownComplete.open() }
-      result = .done
+      result =
+        (inherited?.content ?? .empty) == .empty
+        ? .done : .requeue(after: Self.inheritedRoutesInterval)
     case .rejected(let message):
       state.withLock { state in
         state.appliedRoutes.rollBack(now: now)

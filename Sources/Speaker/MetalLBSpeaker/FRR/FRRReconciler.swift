@@ -18,8 +18,8 @@ import Timekeeping
 /// ```
 ///
 /// FRR keeps its configuration while no speaker is running. A new speaker therefore waits until its first configuration
-/// is complete before applying it, so that sessions stay up. If part of it is missing, the rest is applied only to an
-/// FRR without peers.
+/// is complete before applying it, so that sessions stay up. If part of it is missing, an
+/// `InheritedConfiguration` stands in for that part.
 final class FRRReconciler: Reconciler, BGPBackend {
   enum Key: Hashable, Sendable {
     /// The desired configuration may have changed, or a retry is due.
@@ -39,6 +39,8 @@ final class FRRReconciler: Reconciler, BGPBackend {
     var hasInitialRoutes = false
     /// Whether the routes are as complete as the readable part of the configuration permits.
     var hasPartialRoutes = false
+    /// The previous speaker's configuration, while the routes are only partial.
+    var inherited: InheritedConfiguration?
     var shutdownMode: BGPShutdownMode?
 
     /// The last configuration that FRR accepted. Nil when FRR may have lost it.
@@ -150,7 +152,9 @@ final class FRRReconciler: Reconciler, BGPBackend {
     updateStateAndEnqueue { $0.routes[source] = announcements.isEmpty ? nil : announcements }
   }
 
-  func completeInitialRoutes() { updateStateAndEnqueue { $0.hasInitialRoutes = true } }
+  func completeInitialRoutes() {
+    updateStateAndEnqueue { ($0.hasInitialRoutes, $0.inherited) = (true, nil) }
+  }
 
   func acceptPartialRoutes() { updateStateAndEnqueue { $0.hasPartialRoutes = true } }
 

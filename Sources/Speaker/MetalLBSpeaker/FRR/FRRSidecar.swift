@@ -36,7 +36,9 @@ struct FRRSidecar: FRRInstance {
     FRRSessionStateFile.read(from: reloader.directory, now: time.timeSinceEpoch.components.seconds)
   }
 
-  func mayHavePeers() -> Bool { readSessions()?.isEmpty != true }
+  func currentConfiguration() -> InheritedConfiguration.Content? {
+    reloader.submittedText.map { .text($0) } ?? .empty
+  }
 
   func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome {
     try await reloader.apply(configuration.text)
