@@ -95,7 +95,7 @@ struct ControllerCommand: AsyncParsableCommand {
     let webhookServer = WebhookService(
       options: webhooks.options(
         .controller.renamed(names), secret: webhookSecret, namespace: options.namespace,
-        tlsOptions: try process.parsedTLSSettings.options),
+        tlsOptions: try process.parsedTLSSettings.options, activating: admission.configMapWebhook),
       handlers: admission.handlers, client: client,
       readiness: readiness, logger: logger)
     let webhookServices = servesWebhooks ? admission.informers + [webhookServer] : []

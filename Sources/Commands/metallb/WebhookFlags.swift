@@ -37,11 +37,11 @@ struct WebhookFlags: ParsableArguments {
   /// - Parameter secret: The Secret name, or an empty string to use the name in `names`.
   func options(
     _ names: WebhookServerNames, secret: String = "", namespace: String,
-    tlsOptions: ServerTLSOptions
+    tlsOptions: ServerTLSOptions, activating webhook: SingleObjectWebhook? = nil
   ) -> WebhookOptions {
     let service = certServiceName ?? names.service
     let targets =
-      [InjectionTarget.validatingWebhooks(names.configuration)]
+      [InjectionTarget.validatingWebhooks(names.configuration, activating: webhook)]
       + names.convertedCRDs.map { .conversion(ofCRD: $0) }
     let secret = NamespacedName(
       namespace: namespace, name: secret.isEmpty ? names.secret : secret)

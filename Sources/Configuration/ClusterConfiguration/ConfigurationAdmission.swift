@@ -38,7 +38,9 @@ package struct ConfigurationAdmission: Sendable {
       return !problem.error.isMissingReference && !losesAgain
     }
     let problemInObject = blocking.first { $0.object.isSameObject(as: object) }
-    denial = problemInObject?.error.description ?? blocking.first?.summary
+    denial =
+      problemInObject.map { $0.object.entry == nil ? $0.error.description : $0.summary }
+      ?? blocking.first?.summary
     warnings = isNew ? [] : newProblems.filter(\.error.isMissingReference).map(\.summary)
     warnings += assessment.warnings.filter { warning in
       let silencesOtherPool =

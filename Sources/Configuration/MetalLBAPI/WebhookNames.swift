@@ -38,7 +38,7 @@ package struct ValidatingWebhookDescriptor: Sendable, Hashable {
 
   /// Whether the chart value `crds.validationFailurePolicy` overrides ``failurePolicy``.
   package var isFailurePolicyConfigurable: Bool {
-    !operations.contains("DELETE") && resource != MetalLB.resource
+    !operations.contains("DELETE") && ![MetalLB.resource, ConfigMap.resource].contains(resource)
   }
 
   /// The timeout, or nil for the API server's default. It is short for a webhook that can be skipped, because every
@@ -79,6 +79,9 @@ package struct ValidatingWebhookDescriptor: Sendable, Hashable {
   package static let metalLB = Self(
     "metallbvalidationwebhook", MetalLB.resource, ["CREATE", "UPDATE"], .ignore)
   package static let addressPool = Self("addresspoolvalidationwebhook", AddressPool.resource)
+  /// The webhook for the legacy ConfigMap. See ``WebhookServerNames/singleObjectWebhook``.
+  package static let configMap = Self(
+    "configmapvalidationwebhook", ConfigMap.resource, ["CREATE", "UPDATE"], .ignore)
 
   package static let ipAddressPoolPlan = Self(
     "ipaddresspoolplanwebhook", IPAddressPool.resource, ["DELETE"], .ignore, isAdvisory: true)
@@ -104,6 +107,9 @@ package struct WebhookServerNames: Sendable, Hashable {
   package var webhooks: [ValidatingWebhookDescriptor]
   /// CRDs whose `spec.conversion.webhook` calls this server at ``conversionPath``.
   package var convertedCRDs: [String]
+  /// A webhook that must be called for only one object of its kind. Neither a manifest for Kubernetes 1.26 nor an OLM
+  /// bundle can express that. Manifests therefore register the webhook without rules, which the server adds if it can.
+  package var singleObjectWebhook: ValidatingWebhookDescriptor?
 
   package static let port = 9443
   package static let conversionPath = "/convert"
@@ -119,7 +125,7 @@ package struct WebhookServerNames: Sendable, Hashable {
       .addressPoolPlan, .bgpPeer.creation, .bgpAdvertisement.creation, .ipAddressPool.creation,
       .l2Advertisement.creation, .communityDeletion,
     ],
-    convertedCRDs: ["bgppeers.metallb.io"])
+    convertedCRDs: ["bgppeers.metallb.io"], singleObjectWebhook: .configMap)
 
   package static let `operator` = WebhookServerNames(
     configuration: "metallb-operator-webhook-configuration",
@@ -128,4 +134,21 @@ package struct WebhookServerNames: Sendable, Hashable {
 
   /// The name of the operator-managed Deployment that runs the controller binary in webhook-only mode.
   package static let controllerDeployment = "metallb-operator-webhook-server"
+}
+
+extension ResourceKind {
+  /// Returns the rule that calls a webhook for this kind. The API server converts other versions of the kind before it calls the
+  /// webhook.
+  ///
+  /// The rule sets the default scope explicitly. Server-side apply treats the rule list as atomic, so omitting the
+  /// scope would cause a field manager conflict.
+  package func admissionRule(operations: [String]) -> JSONValue {
+    [
+      "apiGroups": [.string(group)],
+      "apiVersions": [.string(version)],
+      "operations": .strings(operations),
+      "resources": [.string(plural)],
+      "scope": "*",
+    ]
+  }
 }

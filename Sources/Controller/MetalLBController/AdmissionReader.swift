@@ -72,6 +72,7 @@ struct AdmissionReader: Sendable {
       AddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource,
     ],
     AddressPool.resource: [AddressPool.resource],
+    ConfigMap.resource: [AddressPool.resource, BGPPeer.resource, BFDProfile.resource],
     L2Advertisement.resource: [L2Advertisement.resource],
     BGPAdvertisement.resource: [BGPAdvertisement.resource, BGPPeer.resource, Community.resource],
     BGPPeer.resource: [BGPPeer.resource, BFDProfile.resource, MetalLB.resource],

@@ -47,6 +47,7 @@ package struct ConfigurationWebhooks: Sendable {
       ValidatingWebhookDescriptor.community.path: validatingHandler(for: \.communities),
       ValidatingWebhookDescriptor.bfdProfile.path: validatingHandler(for: \.bfdProfiles),
       ValidatingWebhookDescriptor.bgpPeer.path: validatingHandler(for: \.knownPeers),
+      ValidatingWebhookDescriptor.configMap.path: .admission { await validateConfigMap($0) },
       ValidatingWebhookDescriptor.ipAddressPoolPlan.path: advisoryHandler(\.ipAddressPools),
       ValidatingWebhookDescriptor.l2AdvertisementPlan.path: advisoryHandler(\.l2Advertisements),
       ValidatingWebhookDescriptor.bgpAdvertisementPlan.path: advisoryHandler(\.bgpAdvertisements),

@@ -14,7 +14,7 @@ package import Timekeeping
 /// 1. `CertificatePlanner` checks the Secret, and any changes are stored. Replicas share the Secret, so the plan is
 ///    recomputed after a write conflict.
 /// 2. Each target's CA bundle is set to exactly the CAs in the Secret. Fields that the installer applies are left
-///    unchanged.
+///    unchanged. A ``SingleObjectWebhook`` is then activated.
 /// 3. The server switches to the Secret's certificate once every target has trusted it for `propagationDelay`. Until
 ///    then it serves the previous certificate, which is still trusted, so no call fails.
 package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle.Service {
@@ -188,6 +188,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     for (target, informer) in targets {
       guard let object = informer.store.list().partial.first,
         let changed = object.injectingCABundle(bundle)
+          ?? target.inactiveWebhook?.activated(in: object.value)
       else {
         // The target is gone or up to date, so clear any earlier permission error.
         _ = state.withLock { $0.forbiddenTargets.remove(target) }
@@ -221,8 +222,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
         state.forbiddenTargets.remove(target)
         state.targetBackoffs[target, default: BackoffLimiter.repairs].record(at: now)
       }
-      logger.info(
-        "injected the CA bundle", metadata: ["object": "\(target)"])
+      logger.info("updated the webhook registration", metadata: ["object": "\(target)"])
     }
     return wait
   }

@@ -4,9 +4,14 @@ package import KubernetesAPI
 package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
   package var resource: ResourceKind
   package var name: String
+  /// A webhook of the object that the server activates after injecting the CA.
+  var inactiveWebhook: SingleObjectWebhook?
 
-  package static func validatingWebhooks(_ name: String) -> InjectionTarget {
-    InjectionTarget(resource: .validatingWebhooks, name: name)
+  /// Returns the target for a webhook configuration.
+  package static func validatingWebhooks(
+    _ name: String, activating webhook: SingleObjectWebhook? = nil
+  ) -> InjectionTarget {
+    InjectionTarget(resource: .validatingWebhooks, name: name, inactiveWebhook: webhook)
   }
 
   /// Returns the target for a CRD's conversion webhook. A CRD without a conversion webhook is left unchanged.

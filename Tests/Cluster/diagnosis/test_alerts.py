@@ -240,7 +240,8 @@ def test_repeated_failovers(lab, check):
 @fires("StaleConfig", panels={"Pods with stale configuration": "> 0"})
 def test_invalid_configuration(lab, check):
     data = {"config": "address-pools: [{name: typo, protocol: layer2, addresses: [192.0.2/24]}]"}
-    with lab.api.applied(new_object("v1", "ConfigMap", "config", NAMESPACE, data=data)):
+    with lab.api.applied(new_object("v1", "ConfigMap", "config", NAMESPACE)):
+        faults.store_invalid_config_map(lab, new_object("v1", "ConfigMap", "config", NAMESPACE, data=data))
         check()
 
 

@@ -10,7 +10,8 @@ import signal
 from collections.abc import Callable, Collection, Iterator
 from typing import TypeVar
 
-from harness.aliases import StrPath
+from harness.aliases import JSONObject, StrPath
+from harness.api import API_ERRORS
 from harness.commands import run
 from harness.lab import ROUTED, Lab
 from harness.traffic import ip_keyword, repeating
@@ -161,6 +162,18 @@ def address_on(lab: Lab, host: str, address: str) -> Fault:
 
 def excluded(lab: Lab, node: str) -> Fault:
     return changed(lambda value: lab.api.patch("Node", node, metadata={"labels": {EXCLUSION_LABEL: value}}), "", None)
+
+
+def store_invalid_config_map(lab: Lab, item: JSONObject) -> None:
+    """Applies the ConfigMap `config` without validation, as happens while the webhook server is unreachable."""
+
+    def select(selector):
+        webhooks = [{"name": "configmapvalidationwebhook.metallb.io", "objectSelector": selector}]
+        registration = "ValidatingWebhookConfiguration", "metallb-webhook-configuration"
+        lab.api.patch(*registration, strategy="strategic-merge", webhooks=webhooks)
+
+    with changed(select, {"matchLabels": {"matches": "nothing"}}, None):
+        wait_until(lambda: lab.api.apply(item) or True, "the webhook is skipped", tolerating=API_ERRORS)
 
 
 def unschedulable(node: str) -> Fault:

@@ -43,14 +43,15 @@ def ends_with(suffix):
 
 
 def has_policy(policy):
-    """The failure policy applies to creations and changes, but never to deletions or to the MetalLB resource."""
+    """The failure policy applies to creations and changes, but never to deletions, the MetalLB resource or the ConfigMap."""
 
-    def expected(rule):
+    def expected(hook):
+        if hook["name"] == "configmapvalidationwebhook.metallb.io":
+            return "Ignore"
+        [rule] = hook["rules"]
         return "Ignore" if "DELETE" in rule["operations"] or rule["resources"] == ["metallbs"] else policy
 
-    return lambda items: all(
-        hook["failurePolicy"] == expected(hook["rules"][0]) for item in items.values() for hook in item["webhooks"]
-    )
+    return lambda items: all(hook["failurePolicy"] == expected(hook) for item in items.values() for hook in item["webhooks"])
 
 
 def subjects(name="prometheus", namespace="monitoring"):

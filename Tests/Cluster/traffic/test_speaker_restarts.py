@@ -51,7 +51,7 @@ def test_a_rollout_with_a_typo_in_the_configmap_pauses_and_silences_no_address(l
         addresses = [installation.expose(f"web-{number}", ipFamilyPolicy="SingleStack")[0] for number in range(6)]
         elected = [{lab.default_owner(address)} for address in addresses]
         wait_until(lambda: owners() == elected, "the addresses are announced")
-        lab.api.apply(configuration("adress-pools"))
+        faults.store_invalid_config_map(lab, configuration("adress-pools"))
         run(f"kubectl -n {NAMESPACE} rollout restart {installation.speaker_workload}")
         status = f"kubectl -n {NAMESPACE} rollout status {installation.speaker_workload}"
         assert attempt(f"{status} --timeout=40s").returncode != 0

@@ -298,6 +298,8 @@ import Testing
     #expect(Set(names).count == names.count)
     let webhooks = [WebhookServerNames.operator, .controller].flatMap(\.webhooks)
     #expect(Set(names).isSuperset(of: webhooks.map(\.name)))
+    // OLM cannot limit a webhook to one object.
+    #expect(!names.contains(ValidatingWebhookDescriptor.configMap.name))
     for definition in definitions {
       let target = try #require(
         try bundle.deployments.first { $0.name == definition["deploymentName"]?.stringValue })

@@ -118,15 +118,18 @@ import Testing
           $0.resource.kind == "ValidatingWebhookConfiguration"
             && $0.name.name == names.configuration
         }?.value["webhooks"]?.arrayValue)
-      #expect(registration.compactMap { $0["name"]?.stringValue } == names.webhooks.map(\.name))
+      let descriptors = names.webhooks + [names.singleObjectWebhook].compactMap(\.self)
+      #expect(registration.compactMap { $0["name"]?.stringValue } == descriptors.map(\.name))
       let service = try #require(
         try objects.first { $0.resource == Service.resource && $0.name.name == names.service }?
           .value.decode(Service.self))
-      for (webhook, expected) in zip(registration, names.webhooks) {
+      for (webhook, expected) in zip(registration, descriptors) {
+        // With a rule but without a match condition, every ConfigMap of the cluster would wait for the webhook.
+        #expect((webhook["rules"] == nil) == (expected == .configMap))
         // The MetalLB webhook may fail open, because the operator validates the resource again before acting on it.
         let isFree =
           expected.isAdvisory
-          || [.metalLB, .bfdProfileDeletion, .communityDeletion].contains(expected)
+          || [.metalLB, .configMap, .bfdProfileDeletion, .communityDeletion].contains(expected)
           || expected.operations == ["CREATE"] && expected != .bfdProfile
         #expect(webhook["failurePolicy"] == (isFree ? "Ignore" : "Fail"))
         #expect(webhook["timeoutSeconds"] == (isFree ? 3 : nil as JSONValue?))

@@ -16,9 +16,11 @@ package import WebhookServer
 ///   clusters.
 package func withRegisteredWebhooks<Result: Sendable>(
   _ names: WebhookServerNames, _ handlers: [String: WebhookHandler], in cluster: TestCluster,
-  namespaces: [String] = [], converts: Bool = false, _ body: () async throws -> Result
+  namespaces: [String] = [], converts: Bool = false,
+  activating singleObjectWebhook: SingleObjectWebhook? = nil, _ body: () async throws -> Result
 ) async throws -> Result {
-  let registration = InjectionTarget.validatingWebhooks(cluster.uniqueName("webhooks"))
+  let registration = InjectionTarget.validatingWebhooks(
+    cluster.uniqueName("webhooks"), activating: singleObjectWebhook)
   let definitions = converts ? names.convertedCRDs : []
   let (ports, port) = AsyncStream<Int>.makeStream()
   let readiness = Readiness(WebhookService.Check.all)
@@ -63,7 +65,11 @@ package func withRegisteredWebhooks<Result: Sendable>(
     }
     try await cluster.eventually(
       registration.resource, registration.name, "the authority is injected"
-    ) { $0?["webhooks"]?[0]?[path: ["clientConfig", "caBundle"]] != nil }
+    ) {
+      let last = $0?["webhooks"]?.arrayValue?.last
+      return last?[path: ["clientConfig", "caBundle"]] != nil
+        && (singleObjectWebhook == nil || last?["rules"] != nil)
+    }
     for definition in definitions {
       try await cluster.eventually(
         InjectionTarget.conversion(ofCRD: definition).resource, definition,
@@ -122,11 +128,18 @@ extension TestCluster {
 extension WebhookServerNames {
   fileprivate func registration(_ name: String, url: String, namespaces: [String]) -> JSONValue {
     let resource = InjectionTarget.validatingWebhooks(name).resource
+    let inactive = [singleObjectWebhook].compactMap(\.self).map { webhook -> JSONValue in
+      [
+        "name": .string(webhook.name), "sideEffects": "None", "admissionReviewVersions": ["v1"],
+        "failurePolicy": .string(webhook.failurePolicy.rawValue),
+        "clientConfig": ["url": .string(url + webhook.path)],
+      ]
+    }
     return [
       "apiVersion": .string(resource.apiVersion), "kind": .string(resource.kind),
       "metadata": ["name": .string(name)],
       "webhooks": .array(
-        webhooks.map { webhook in
+        webhooks.map { webhook -> JSONValue in
           [
             "name": .string(webhook.name), "sideEffects": "None",
             "admissionReviewVersions": ["v1"],
@@ -149,7 +162,7 @@ extension WebhookServerNames {
               ]
             ],
           ]
-        }),
+        } + inactive),
     ]
   }
 }

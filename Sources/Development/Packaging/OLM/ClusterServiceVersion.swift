@@ -123,7 +123,7 @@ struct ClusterServiceVersion {
         definition["failurePolicy"] = .string(webhook.failurePolicy.rawValue)
         definition["timeoutSeconds"] = webhook.timeoutSeconds.map { .integer(Int64($0)) }
         definition["rules"] = [
-          WebhookRegistrations.rule(for: webhook.resource, operations: webhook.operations)
+          webhook.resource.admissionRule(operations: webhook.operations)
         ]
         return definition
       }

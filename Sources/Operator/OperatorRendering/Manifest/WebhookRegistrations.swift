@@ -1,9 +1,9 @@
-package import KubernetesAPI
+import KubernetesAPI
 import MetalLBAPI
 
 /// The objects that the API server needs to call a webhook server: the Service, the certificate Secret, and the
 /// webhook configuration. Conversion webhooks are configured in the CRDs.
-package enum WebhookRegistrations {
+enum WebhookRegistrations {
   static let configurationResource = ResourceKind.validatingWebhooks
 
   static func render(_ installation: OperatorManifest) throws -> [RenderedObject] {
@@ -39,12 +39,14 @@ package enum WebhookRegistrations {
     _ names: WebhookServerNames, _ installation: OperatorManifest
   ) -> RenderedObject {
     let service = NamespacedName(namespace: installation.namespace, name: names.service)
-    let webhooks = names.webhooks.map { descriptor in
+    let descriptors = names.webhooks + [names.singleObjectWebhook].compactMap(\.self)
+    let webhooks = descriptors.map { descriptor in
       var entry = webhook(
         name: descriptor.name, service: service, path: descriptor.path,
         failurePolicy: descriptor.failurePolicy,
-        rule: rule(for: descriptor.resource, operations: descriptor.operations))
+        rule: descriptor.resource.admissionRule(operations: descriptor.operations))
       entry["timeoutSeconds"] = descriptor.timeoutSeconds.map { .integer(Int64($0)) }
+      if descriptor == names.singleObjectWebhook { entry["rules"] = nil }
       return entry
     }
     return RenderedObject(
@@ -69,21 +71,6 @@ package enum WebhookRegistrations {
       "failurePolicy": .string(failurePolicy.rawValue),
       "rules": [rule],
       "sideEffects": "None",
-    ]
-  }
-
-  /// Returns a webhook's admission rule. The API server converts other versions of the kind before it calls the
-  /// webhook.
-  ///
-  /// The rule sets the default scope explicitly. Server-side apply treats the rule list as atomic, so omitting the
-  /// scope would cause a field manager conflict.
-  package static func rule(for resource: ResourceKind, operations: [String]) -> JSONValue {
-    [
-      "apiGroups": [.string(resource.group)],
-      "apiVersions": [.string(resource.version)],
-      "operations": .strings(operations),
-      "resources": [.string(resource.plural)],
-      "scope": "*",
     ]
   }
 }

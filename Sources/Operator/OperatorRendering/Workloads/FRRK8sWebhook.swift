@@ -16,8 +16,7 @@ package enum FRRK8sWebhook {
       name: "frrconfigurationsvalidationwebhook.metallb.io",
       service: NamespacedName(namespace: input.namespace, name: ObjectName.frrK8sWebhookService),
       path: "/validate-frrk8s-metallb-io-v1beta1-frrconfiguration", failurePolicy: .fail,
-      rule: WebhookRegistrations.rule(
-        for: FRRConfiguration.resource, operations: ["CREATE", "UPDATE"]))
+      rule: FRRConfiguration.resource.admissionRule(operations: ["CREATE", "UPDATE"]))
     return RenderedObject(resource, ["metadata": metadata, "webhooks": [webhook]])
   }
 }
