@@ -490,7 +490,7 @@ let groups: [[Target]] = [
       shell(
         "Installing",
         [
-          "Announcement", "ClusterAccess", "ClusterConfiguration", "ClusterModel", "Diagnosis",
+          "ClusterAccess", "ClusterConfiguration", "ClusterModel", "Diagnosis",
           "KubernetesAPI", "KubernetesClient", "MetalLBAPI", "NetworkAddresses",
           "OperatorRendering", "Reports", "Timekeeping",
         ]),

@@ -254,7 +254,7 @@ package struct ClusterSnapshot: Sendable {
 
   /// The speakers' layer 2 policy, with the settings of this installation.
   package var layer2Policy: Layer2Policy {
-    Layer2Policy(node: "", ignoresExclusionLabel: components?.ignoresExclusionLabel ?? false)
+    Layer2Policy(node: "", exemptNodes: components?.exemptNodes ?? .noNodes)
   }
 
   /// The newest speaker Pod on a node.

@@ -126,6 +126,9 @@ package struct StatusReport: Sendable {
     }
   }
 
+  /// Whether the operator has exempted the control plane nodes from the exclusion label.
+  package var isControlPlaneExempt: Bool { cluster.layer2Policy.exemptNodes == .controlPlane }
+
   /// Whether clients need a route to a layer 2 pool, and no connection has shown that they have one.
   package var mayLackRoute: Bool { problems.contains { $0.reason == .outsideSubnet } }
 
@@ -179,7 +182,7 @@ package struct StatusReport: Sendable {
         addressCount: addressCounts?[name] ?? 0, establishedSessionCount: 0, sessionCount: 0,
         version: responses[name]?.version ?? cluster.speaker(on: name)?.imageVersion)
       row.rejections = (view.nodes[name] ?? NodeState(node)).rejections(
-        ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel)
+        exemptNodes: cluster.layer2Policy.exemptNodes)
       if let plan, plan.balancedServiceCount > 0 {
         row.balancedAddressCount = row.addressCount + plan.netAddressChange(for: name)
       }

@@ -1,4 +1,3 @@
-import Announcement
 import ClusterConfiguration
 import ClusterModel
 import Diagnosis
@@ -87,7 +86,7 @@ struct InstallCommandPlan {
       metadata: ObjectMeta(name: MetalLB.singletonName, namespace: target.namespace))
     object.metadata.labels = request.metalLB?.metadata.labels ?? [:]
     object.metadata.annotations = request.metalLB?.metadata.annotations ?? [:]
-    object.spec = requestedSpec
+    object.spec = request.metalLB?.spec
     return object
   }
 
@@ -138,32 +137,10 @@ struct InstallCommandPlan {
   }
 
   var spec: MetalLB.Spec {
-    (writesMetalLB ? requestedSpec : target.metalLB?.spec) ?? MetalLB.Spec()
+    (writesMetalLB ? request.metalLB?.spec : target.metalLB?.spec) ?? MetalLB.Spec()
   }
 
   private var writesMetalLB: Bool { updatesMetalLB || target.metalLB == nil }
-
-  private var requestedSpec: MetalLB.Spec? {
-    guard needsExclusionPolicy else { return request.metalLB?.spec }
-    var spec = request.metalLB?.spec ?? MetalLB.Spec()
-    var extensions = spec.extensions ?? .init()
-    extensions.exclusionLabelPolicy = .ignore
-    spec.extensions = extensions
-    return spec
-  }
-
-  /// Whether the request sets no policy, and all nodes are control plane nodes with the exclusion label. kubeadm and
-  /// Talos set that label on their own.
-  private var needsExclusionPolicy: Bool {
-    let extensions = request.metalLB?.spec?.extensions
-    return extensions?.exclusionLabelPolicy == nil && extensions?.speakers != .disabled
-      && areAllNodesLabeled(NodeState.exclusionLabel)
-      && areAllNodesLabeled("node-role.kubernetes.io/control-plane")
-  }
-
-  private func areAllNodesLabeled(_ label: String) -> Bool {
-    !target.nodes.isEmpty && target.nodes.allSatisfy { $0.metadata.labels[label] != nil }
-  }
 
   private var defaultArchitectures: [Architecture] {
     target.installedArchitectures ?? Architecture.allCases
@@ -260,17 +237,15 @@ struct InstallCommandPlan {
 
   /// A finding if every node of a new installation has the exclusion label. The final check reports this for running speakers.
   private var exclusionCheck: Finding? {
-    let label = NodeState.exclusionLabel
-    if writesMetalLB, needsExclusionPolicy {
-      return Finding(
-        .ok,
-        "all nodes are control plane nodes with the label \(label), so the MetalLB resource gets spec.extensions.exclusionLabelPolicy: Ignore"
-      )
-    }
-    let honorsLabel =
-      spec.withoutUnknownValues.extensions?.exclusionLabelPolicy != .ignore
-      && spec.extensions?.speakers != .disabled
-    guard !target.isRunning, areAllNodesLabeled(label), honorsLabel else { return nil }
+    let label = NodeLabel.exclusion
+    let extensions = spec.withoutUnknownValues.extensions
+    let nodes = target.nodes.map(\.metadata.labels)
+    let isExempt =
+      extensions?.exclusionLabelPolicy.map { $0 == .ignore }
+      ?? NodeLabel.isExcludedControlPlane(nodes)
+    guard !target.isRunning, extensions?.speakers != .disabled, !isExempt, !nodes.isEmpty,
+      nodes.allSatisfy({ $0[label] != nil })
+    else { return nil }
     return Finding(
       .warning, "no node may announce addresses, because every node has the label \(label)",
       advice: [.fix(commands.kubectl("label nodes --all \(label)-"))])
@@ -285,7 +260,7 @@ struct InstallCommandPlan {
         "the file's MetalLB resource is in namespace \(namespace), not in \(target.namespace)",
         advice: [.nextStep("change the file, or add --metallb-namespace \(namespace)")])
     }
-    guard ![requested.spec ?? MetalLB.Spec(), requestedSpec].contains(spec) else { return nil }
+    guard (requested.spec ?? MetalLB.Spec()) != spec else { return nil }
     return Finding(
       .warning, "--filename is ignored, because MetalLB is already running",
       advice: [.nextStep("to change the MetalLB resource, apply the file with kubectl")])

@@ -43,7 +43,13 @@ extension StatusReport {
     if !nodes.isEmpty {
       let worst = nodes.filter(\.isUnhealthy) + nodes.filter { !$0.isUnhealthy }
       text += TextTable(Array(worst.prefix(Self.rowLimit))).text(style)
-      text += truncationNotice(rowCount: nodes.count, view: .nodes, commands: commands) + "\n"
+      text += truncationNotice(rowCount: nodes.count, view: .nodes, commands: commands)
+      if isControlPlaneExempt {
+        text += style.paragraph(
+          "Control plane nodes announce despite the exclusion label, because the cluster had no workers when MetalLB was installed."
+        )
+      }
+      text += "\n"
     }
     if let inventory {
       let states = cluster.areSpeakersDisabled ? [.assigned, .waiting] : countedStates

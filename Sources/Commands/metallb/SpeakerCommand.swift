@@ -97,6 +97,7 @@ struct SpeakerCommand: AsyncParsableCommand {
     options.configMapName = config
     options.loadBalancerClass = loadBalancerClass
     options.ignoresExclusionLabel = ignoresExclusionLabel
+    options.exemptsControlPlane = state(of: ExtensionVariable.controlPlaneExemption) == .enabled
     options.gratuitousARPInterval = gratuitousInterval > 0 ? .seconds(gratuitousInterval) : nil
     options.speakerLabels = speakerLabels
     options.gossip = try gossip.options

@@ -13,4 +13,6 @@ package enum ExtensionVariable {
   package static let connectionHandover = "METALLB_CONNECTION_HANDOVER"
   package static let icmpReplies = "METALLB_ICMP_REPLIES"
   package static let returnPaths = "METALLB_RETURN_PATHS"
+  /// Whether control plane nodes announce despite the exclusion label, because `exclusionLabelPolicy` is unset.
+  package static let controlPlaneExemption = "METALLB_CONTROL_PLANE_EXEMPTION"
 }

@@ -32,6 +32,15 @@ struct InstallationClient: InstallationCluster, Sendable {
       .items.first
   }
 
+  func nodeLabels() async throws -> [[String: String]] {
+    var labels: [[String: String]] = []
+    // Use a short timeout, because the workloads wait for the result.
+    try await client.withTimeout(.seconds(3)).forEach(
+      Node.resource, options: ListOptions(limit: 100, representation: .metadata)
+    ) { labels.append(try $0.value()["metadata"]?.decode(ObjectMeta.self).labels ?? [:]) }
+    return labels
+  }
+
   func daemonSets() async throws -> [DaemonSet] {
     try await client.list(DaemonSet.self, namespace: environment.namespace).items
   }

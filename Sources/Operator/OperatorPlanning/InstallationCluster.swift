@@ -11,6 +11,8 @@ package protocol InstallationCluster {
   /// Returns the Pods in the operator's namespace that match a label selector.
   func pods(matching selector: String) async throws -> [Pod]
   func node(_ name: String) async throws -> Node?
+  /// Returns the labels of each node.
+  func nodeLabels() async throws -> [[String: String]]
   /// Returns all DaemonSets in the operator's namespace.
   func daemonSets() async throws -> [DaemonSet]
   func frrConfigurations(in namespace: String) async throws -> [FRRConfiguration]

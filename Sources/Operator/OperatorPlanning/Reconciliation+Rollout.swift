@@ -111,6 +111,7 @@ extension Reconciliation {
     if info.platform == .openshift, metalLB.runsSpeakers {
       input.managesSCC = try await mayReadSCC()
     }
+    input.exemptsControlPlane = try await exemptsControlPlane(for: input, runningSpeakers: running)
     input.capabilitiesInUse = capabilitiesInUse(by: running)
     input.stuckPodCounts = history.podDiagnosis.stuckPodCounts(in: snapshot)
     for component in LiveWorkload.components(of: backend) {

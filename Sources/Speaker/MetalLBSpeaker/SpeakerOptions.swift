@@ -24,6 +24,8 @@ package struct SpeakerOptions: Sendable, Hashable {
   package var loadBalancerClass = ""
   /// `--ignore-exclude-lb`: also announce from Nodes that are excluded from external load balancers.
   package var ignoresExclusionLabel = false
+  /// `METALLB_CONTROL_PLANE_EXEMPTION`: if this is `Enabled`, that exclusion does not apply to control plane nodes.
+  package var exemptsControlPlane = false
   /// `--gratuitous-arp-interval`: the interval at which gratuitous ARP is repeated.
   package var gratuitousARPInterval: Duration?
   /// `--ml-labels`, `METALLB_ML_LABELS`: the label selector for all speaker Pods. If empty, every Node is assumed to

@@ -200,17 +200,16 @@ def test_install_warns_about_nodes_that_may_not_run_the_image(api):
     assert "the amd64 nodes cannot run the image" in metallb("install --dry-run --architecture=arm64")
 
 
-def test_install_ignores_the_exclusion_label_only_if_all_nodes_are_control_plane_nodes(api):
+def test_install_warns_about_the_exclusion_label_unless_the_operator_will_exempt_the_nodes(api):
     api.patch("Node", "worker", metadata={"labels": {EXCLUSION_LABEL: ""}})
     assert "no node may announce" in metallb("install --dry-run")
     api.patch("Node", "worker", metadata={"labels": {"node-role.kubernetes.io/control-plane": ""}})
     explicit = metallb_object("MetalLB", "metallb", extensions={"exclusionLabelPolicy": "Honor"})
     assert "no node may announce" in metallb("install --dry-run -f -", input=json.dumps(explicit))
-    assert "exclusionLabelPolicy: Ignore" in " ".join(metallb("install --timeout=0 -f -", status=2, input=WITH_CLASS).split())
+    assert "no node may announce" not in metallb("install --timeout=0 -f -", status=2, input=WITH_CLASS)
     api.wait_for_crds()
     metallb("install --timeout=0 -f -", status=2, input=WITH_CLASS)
-    spec = api.get("MetalLB", "metallb")["spec"]
-    assert (spec["loadBalancerClass"], spec["extensions"]) == ("example.org/metallb", {"exclusionLabelPolicy": "Ignore"})
+    assert api.get("MetalLB", "metallb")["spec"] == {"loadBalancerClass": "example.org/metallb"}
 
 
 def test_install_continues_after_a_timeout_and_can_be_repeated(control_plane, api, subtests):

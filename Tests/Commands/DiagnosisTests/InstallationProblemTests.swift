@@ -257,6 +257,20 @@ import Testing
       "\(text)")
   }
 
+  @Test(arguments: [false, true])
+  func `The exemption of control plane nodes is shown, and does not cover workers`(isExempt: Bool) {
+    let shop = ShopCluster {
+      $0.exemptsControlPlane = isExempt
+      for index in $0.nodes.indices { $0.nodes[index].metadata.labels[NodeLabel.exclusion] = "" }
+      $0.nodes[0].metadata.labels[NodeLabel.controlPlane] = ""
+    }
+    let report = StatusReport(shop.snapshot, inventory: ServiceInventory([], in: shop.snapshot))
+    #expect(report.nodes.filter(\.rejections.isEmpty).map(\.name) == (isExempt ? ["worker-1"] : []))
+    #expect(report.problems.contains { $0.reason == .noNode } == !isExempt)
+    let text = report.text(commands: CommandBuilder()).description
+    #expect(text.contains("Control plane nodes announce") == isExempt)
+  }
+
   @Test func `Deliberate restrictions on a node are listed but are not failures`() throws {
     let shop = ShopCluster {
       $0.drainOn = "Cordoned"

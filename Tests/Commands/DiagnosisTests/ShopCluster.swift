@@ -45,6 +45,7 @@ struct ShopCluster {
   var upstreamNodes: Set<String> = []
   var loadBalancerClass: String?
   var drainOn: String?
+  var exemptsControlPlane = false
 
   init(_ change: (inout ShopCluster) -> Void = { _ in }) { change(&self) }
 
@@ -257,6 +258,12 @@ struct ShopCluster {
     var controller = speaker
     controller.name = "controller"
     speaker.env = drainOn.map { [EnvVar(name: ExtensionVariable.drainOn, value: $0)] }
+    if exemptsControlPlane {
+      speaker.env =
+        (speaker.env ?? []) + [
+          EnvVar(name: ExtensionVariable.controlPlaneExemption, value: "Enabled")
+        ]
+    }
     let daemonSet = Self.speakerDaemonSet(
       speaker, ready: speakers.count(where: \.isReady), of: speakers.count)
     var sources = ConfigurationSources(

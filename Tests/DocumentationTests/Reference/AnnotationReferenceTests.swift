@@ -82,6 +82,10 @@ import Testing
       "Names the nodes that addresses move to next. `metallb rebalance` sets this annotation."
     ),
     (
+      "metallb.io/exemption-pending", "on the speaker DaemonSet",
+      "Present while the operator cannot read the nodes to decide whether [control plane nodes announce](../configuration/metallb.md#choose-the-nodes)."
+    ),
+    (
       "metallb.io/net-admin-rejected", "on the speaker DaemonSet",
       "Records why the API server rejected the `NET_ADMIN` capability of the speakers."
     ),

@@ -13,7 +13,7 @@ import Testing
 final class PlanFixture {
   enum Read: Equatable {
     case object(ObjectKey)
-    case pods, node, daemonSets, frrConfigurations, clusterOwner
+    case pods, node, nodeLabels, daemonSets, frrConfigurations, clusterOwner
     case admission(JSONValue)
     case dryRun(ObjectKey)
   }
@@ -29,6 +29,9 @@ final class PlanFixture {
   var objects: [ObjectKey: LiveObject] = [:]
   var pods: [Pod] = []
   var unreadyNodes: Set<String> = []
+  /// The labels of each node.
+  var nodes: [[String: String]] = []
+  var configurationStates: [ConfigurationState] = []
   /// Returns the error with which a write fails, if any.
   var writeError: (ClusterWrite) -> KubernetesError? = { _ in nil }
   /// Returns the error with which a read fails, if any.
@@ -66,6 +69,7 @@ final class PlanFixture {
       wallClock: wallClock)
     snapshot.metalLB = metalLB.map(Presence.present) ?? .absent
     snapshot.platformInfo = platformInfo
+    snapshot.speakerReports = SpeakerReports(states: configurationStates)
     for kind in unservedKinds { snapshot.availability[kind] = .notInstalled }
     for key in objects.keys { try snapshot.setObject(ownedObject(key), for: key) }
     return snapshot
@@ -131,6 +135,11 @@ extension PlanFixture: InstallationCluster {
       "metadata": ["name": .string(name)], "status": ["conditions": [condition]],
     ]
     return try node.decode(Node.self)
+  }
+
+  func nodeLabels() throws -> [[String: String]] {
+    try record(.nodeLabels)
+    return nodes
   }
 
   func daemonSets() throws -> [DaemonSet] {

@@ -214,7 +214,16 @@ extension ConfiguredBGPAdvertisement {
     },
     BGPScenario("the exclusion is ignored", .announce(hostRoutes)) {
       $0.cluster.nodes["node1"]?.labels[NodeState.exclusionLabel] = ""
-      $0.policy.ignoresExclusionLabel = true
+      $0.policy.exemptNodes = .allNodes
+    },
+    BGPScenario("an excluded control plane node is exempt", .announce(hostRoutes)) {
+      $0.cluster.nodes["node1"]?.labels[NodeState.exclusionLabel] = ""
+      $0.cluster.nodes["node1"]?.labels["node-role.kubernetes.io/control-plane"] = ""
+      $0.policy.exemptNodes = .controlPlane
+    },
+    BGPScenario("an excluded worker is not exempt", .withhold(.node(.excluded))) {
+      $0.cluster.nodes["node1"]?.labels[NodeState.exclusionLabel] = ""
+      $0.policy.exemptNodes = .controlPlane
     },
     BGPScenario("local, and the endpoints are elsewhere", .withhold(.node(.noLocalEndpoint))) {
       $0.service?.hasLocalTrafficPolicy = true

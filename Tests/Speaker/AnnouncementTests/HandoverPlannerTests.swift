@@ -341,19 +341,20 @@ import Testing
     let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
     func remaining(
       _ cluster: ClusterView, selectedNode: String? = nil, ready: [String] = ["node2"],
-      isLocal: Bool = true, hasUDP: Bool = false
+      isLocal: Bool = true, hasUDP: Bool = false, exemptNodes: ExemptNodes = .noNodes
     ) throws -> Set<String> {
       var service = try snapshot(selectedNode: selectedNode, ready: ready, terminating: ["node1"]) {
         $0.hasLocalTrafficPolicy = isLocal
         $0.hasOnlyTCPPorts = !hasUDP
       }
-      service.drainTerminatingEndpoints(cluster: cluster)
+      service.drainTerminatingEndpoints(cluster: cluster, exemptNodes: exemptNodes)
       return service.endpoints.nodes
     }
     let (flat, both) = (cluster(own, other), Set(["node1", "node2"]))
     var excluded = flat
     excluded.nodes["node2"]?.labels[NodeState.exclusionLabel] = ""
     #expect(try remaining(flat) == ["node2"])
+    #expect(try remaining(excluded, exemptNodes: .allNodes) == ["node2"])
     #expect(try remaining(flat, ready: []) == ["node1"])
     #expect(try remaining(flat, ready: ["node1", "node2"]) == both)
     #expect(try remaining(flat, isLocal: false) == both)

@@ -238,7 +238,16 @@ extension ServiceInfo {
     },
     Layer2Scenario("the exclusion label is ignored", Layer2Scenario.announced()) {
       $0.cluster.nodes["node3"]?.labels[NodeState.exclusionLabel] = "true"
-      $0.policy.ignoresExclusionLabel = true
+      $0.policy.exemptNodes = .allNodes
+    },
+    Layer2Scenario("an excluded control plane node is exempt", Layer2Scenario.announced()) {
+      $0.cluster.nodes["node3"]?.labels[NodeState.exclusionLabel] = ""
+      $0.cluster.nodes["node3"]?.labels["node-role.kubernetes.io/control-plane"] = ""
+      $0.policy.exemptNodes = .controlPlane
+    },
+    Layer2Scenario("an excluded worker is not exempt", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.nodes["node3"]?.labels[NodeState.exclusionLabel] = ""
+      $0.policy.exemptNodes = .controlPlane
     },
     Layer2Scenario("local, and the endpoint is elsewhere", .withhold(.ownedByOtherNode("node1"))) {
       $0.service?.hasLocalTrafficPolicy = true

@@ -1,3 +1,4 @@
+package import Announcement
 package import ClusterConfiguration
 package import KubernetesAPI
 package import MetalLBAPI
@@ -24,8 +25,8 @@ package struct InstalledComponents: Sendable, Hashable {
   package private(set) var missingComponents: [MetalLBComponent] = []
   /// The load balancer class that the controller handles, or nil if it is unknown.
   package private(set) var loadBalancerClass: String?
-  /// Whether speakers also announce from nodes that are excluded from external load balancers.
-  package private(set) var ignoresExclusionLabel = false
+  /// The nodes that announce despite the exclusion label.
+  package private(set) var exemptNodes = ExemptNodes.noNodes
   /// The states that drain a node.
   package private(set) var drainOn: Set<DrainTrigger> = []
   /// The speakers' gossip port, or nil if it is not set explicitly.
@@ -72,7 +73,9 @@ package struct InstalledComponents: Sendable, Hashable {
           ?? speaker?.env?.first { $0.name == "METALLB_ML_BIND_PORT" }?.value
         drainOn = DrainTrigger.parse(
           speaker?.env?.first { $0.name == ExtensionVariable.drainOn }?.value ?? "")
-        ignoresExclusionLabel = containers.hasFlag("ignore-exclude-lb")
+        exemptNodes = ExemptNodes(
+          ignoresLabel: containers.hasFlag("ignore-exclude-lb"),
+          exemptsControlPlane: daemonSet.exemptsControlPlane)
         speakerPlacement.nodeSelector = daemonSet.spec?.template.spec.nodeSelector
         speakerPlacement.affinity = daemonSet.spec?.template.spec.affinity
         speakerTolerations = daemonSet.spec?.template.spec.tolerations ?? []
@@ -101,7 +104,8 @@ package struct InstalledComponents: Sendable, Hashable {
   /// Updates the settings to reflect a migration to this version.
   package mutating func simulateMigration(loadBalancerClass: String, ignoresExclusionLabel: Bool) {
     self.loadBalancerClass = loadBalancerClass
-    self.ignoresExclusionLabel = ignoresExclusionLabel
+    exemptNodes = ExemptNodes(
+      ignoresLabel: ignoresExclusionLabel, exemptsControlPlane: exemptNodes == .controlPlane)
   }
 
   /// The workload of a component, or nil if it is missing or cannot be read.

@@ -34,7 +34,7 @@ package struct BGPEligibility {
       peers ?? PeerSelection(cluster.configuration.peers, nodes: view.nodes.mapValues(\.labels))
     for node in view.members {
       let policy = BGPAnnouncementPolicy(
-        node: node, ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel)
+        node: node, exemptNodes: cluster.layer2Policy.exemptNodes)
       switch policy.decide(snapshot, cluster: view) {
       case .withhold(let reason), .drain(_, let reason): withholdReasons[node] = reason
       case .announce(let announcement):

@@ -211,7 +211,7 @@ package struct ServiceInventory: Sendable {
           ? ServiceInventory.missingNodeNameMessage
           : UnannouncedReason(
             cluster.snapshot(of: service, endpoints: usable), cluster: view,
-            ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel, cache: &elections)?
+            exemptNodes: cluster.layer2Policy.exemptNodes, cache: &elections)?
             .description
       }
     }

@@ -238,12 +238,13 @@ extension ClusterRules {
     return messages.map { Finding(.warning, .inactiveOption, subject, $0) }
   }
 
-  /// Reports that every node with a speaker is excluded from load balancers, as the only node of a kubeadm cluster is.
+  /// Reports that every node with a speaker is excluded from load balancers.
   func exclusionProblems() -> [Finding] {
     let nodes = cluster.knownNodes.filter { cluster.speaker(on: $0.metadata.name) != nil }
-    let areAllLabeled = nodes.allSatisfy { $0.metadata.labels[NodeState.exclusionLabel] != nil }
-    guard let speakers = cluster.components?[.speaker], !nodes.isEmpty, areAllLabeled,
-      nodes.count >= speakers.desiredCount, !cluster.layer2Policy.ignoresExclusionLabel
+    let exemptNodes = cluster.layer2Policy.exemptNodes
+    let areAllExcluded = nodes.allSatisfy { exemptNodes.excludesNode(labels: $0.metadata.labels) }
+    guard let speakers = cluster.components?[.speaker], !nodes.isEmpty, areAllExcluded,
+      nodes.count >= speakers.desiredCount
     else { return [] }
     let names = nodes.map(\.metadata.name)
     return [

@@ -36,6 +36,9 @@ package struct RenderingInput: Sendable, Hashable {
   package var takesOverController = false
   /// Whether any L2Advertisement has a `floatingIPHook`, which network policies must allow the controller to call.
   package var hasFloatingIPHooks = false
+  /// Whether control plane nodes announce despite the exclusion label, or `nil` if that is undecided because the nodes
+  /// cannot be read.
+  package var exemptsControlPlane: Bool? = false
   /// The number of Pods that hold up a rollout because their nodes are down, keyed by the name of the DaemonSet.
   package var stuckPodCounts: [String: Int] = [:]
 
@@ -76,7 +79,15 @@ package struct RenderingInput: Sendable, Hashable {
 
   /// Whether speakers also announce from nodes that are labeled as excluded from external load balancers.
   package var ignoresExclusionLabel: Bool {
-    spec.extensions?.exclusionLabelPolicy.map { $0 == .ignore } ?? environment.ignoresExclusionLabel
+    // Upstream's speakers cannot exempt only some nodes.
+    exemptsControlPlane == true && environment.images.areUpstreamImages
+      || spec.extensions?.exclusionLabelPolicy.map { $0 == .ignore }
+        ?? environment.ignoresExclusionLabel
+  }
+
+  /// Whether the MetalLB resource or the environment specifies how to treat the exclusion label.
+  package var hasExclusionLabelPolicy: Bool {
+    spec.extensions?.exclusionLabelPolicy != nil || environment.ignoresExclusionLabel
   }
 
   var logLevel: String { spec.logLevel ?? "info" }

@@ -40,6 +40,9 @@ enum SpeakerDaemonSet {
       metadata.annotations[DaemonSet.upstreamImageAnnotation] = "true"
     }
     metadata.annotations[DaemonSet.netAdminRejectionAnnotation] = input.netAdminRejection
+    if input.exemptsControlPlane == nil {
+      metadata.annotations[DaemonSet.pendingExemptionAnnotation] = "true"
+    }
     return DaemonSet(metadata: metadata, spec: spec)
   }
 
@@ -137,6 +140,7 @@ enum SpeakerDaemonSet {
       (ExtensionVariable.drainOn, drainOn, !drainOn.isEmpty),
       (ExtensionVariable.icmpReplies, enabled, extensions?.icmpReplies == .enabled),
       (ExtensionVariable.returnPaths, enabled, extensions?.hasReturnPaths == true),
+      (ExtensionVariable.controlPlaneExemption, enabled, input.exemptsControlPlane == true),
     ]
     return features.filter(\.isSet).map { EnvVar(name: $0.name, value: $0.value) }
   }
@@ -173,4 +177,13 @@ enum SpeakerDaemonSet {
 extension DaemonSet {
   /// The annotation that records why the speakers lack NET_ADMIN. It preserves the result across operator restarts.
   package static let netAdminRejectionAnnotation = "metallb.io/net-admin-rejected"
+  /// The annotation that is present until the operator has read the nodes and decided on ``exemptsControlPlane``.
+  package static let pendingExemptionAnnotation = "metallb.io/exemption-pending"
+
+  /// Whether the speakers of this DaemonSet announce from control plane nodes despite the exclusion label.
+  package var exemptsControlPlane: Bool {
+    let variable = EnvVar(
+      name: ExtensionVariable.controlPlaneExemption, value: FeatureState.enabled.rawValue)
+    return spec?.template.spec.container(of: .speaker)?.env?.contains(variable) == true
+  }
 }

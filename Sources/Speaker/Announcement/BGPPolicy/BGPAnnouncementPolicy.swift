@@ -12,15 +12,15 @@ package import NetworkAddresses
 package struct BGPAnnouncementPolicy: Sendable, Hashable {
   /// The name of the node that the decisions apply to.
   package var node: String
-  /// Whether nodes that are excluded from external load balancers may still announce.
-  package var ignoresExclusionLabel: Bool
+  /// The nodes that may announce despite the exclusion label.
+  package var exemptNodes: ExemptNodes
   /// The node's directly connected subnets, used to check aggregates. If nil, the subnets are unknown, and any
   /// aggregate that contains a node address is assumed to be more specific than that node's subnet.
   package var localNetworks: [CIDRBlock]?
 
-  package init(node: String, ignoresExclusionLabel: Bool = false) {
+  package init(node: String, exemptNodes: ExemptNodes = .noNodes) {
     self.node = node
-    self.ignoresExclusionLabel = ignoresExclusionLabel
+    self.exemptNodes = exemptNodes
   }
 
   package func decide(_ snapshot: ServiceSnapshot, cluster: ClusterView) -> BGPDecision {
@@ -28,7 +28,7 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
       var service = try snapshot.eligibility.mapError(BGPWithholdReason.ineligible).get()
       let advertisements = try advertisements(for: service, cluster)
       guard let own = cluster.nodes[node] else { throw .notOwner }
-      if let rejection = own.rejections(ignoresExclusionLabel: ignoresExclusionLabel).first {
+      if let rejection = own.rejections(exemptNodes: exemptNodes).first {
         throw .node(rejection)
       }
       if own.hasLostNetwork(for: service.trafficClasses(in: cluster)) {
@@ -163,7 +163,7 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
       cluster.nodes.lazy.filter { name, state in
         name == node
           || state.isMember && !state.hasLostNetwork(for: service.trafficClasses(in: cluster))
-            && state.rejections(ignoresExclusionLabel: ignoresExclusionLabel).isEmpty
+            && state.rejections(exemptNodes: exemptNodes).isEmpty
             && (service.sharingRanks?.contains(name)
               ?? (!service.info.hasLocalTrafficPolicy || endpoints.count(on: name) > 0))
             && advertisement.selectsNode(labels: state.labels)

@@ -204,7 +204,9 @@ extension ServiceSnapshot {
   ///
   /// Does nothing unless handover covers the Service's addresses and, for layer 2 and for BGP, a node with a ready
   /// endpoint can take over. UDP and SCTP flows move too, because they are about to lose their Pod anyway.
-  package mutating func drainTerminatingEndpoints(cluster: ClusterView) {
+  package mutating func drainTerminatingEndpoints(
+    cluster: ClusterView, exemptNodes: ExemptNodes = .noNodes
+  ) {
     let terminating = endpoints.terminatingNodes
     guard cluster.extensions.contains(.connectionHandover), !terminating.isEmpty,
       let service = try? eligibility.get(), service.info.hasLocalTrafficPolicy,
@@ -216,7 +218,7 @@ extension ServiceSnapshot {
     let ready = endpoints.nodes.subtracting(terminating)
     let successors = ready.compactMap { cluster.nodes[$0] }.filter {
       $0.speaker == .running && $0.unservedTraffic.isEmpty
-        && $0.rejections(ignoresExclusionLabel: false).isEmpty
+        && $0.rejections(exemptNodes: exemptNodes).isEmpty
     }
     let offered = Set(successors.flatMap { service.protocols(onNodeWith: $0.labels) })
     let needed = terminating.flatMap {

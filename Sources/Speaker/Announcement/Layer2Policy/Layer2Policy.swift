@@ -15,16 +15,16 @@ package import NetworkAddresses
 package struct Layer2Policy: Sendable, Hashable {
   /// The name of the node that the decisions apply to.
   package var node: String
-  /// Whether nodes that are excluded from external load balancers may still announce.
-  package var ignoresExclusionLabel: Bool
+  /// The nodes that may announce despite the exclusion label.
+  package var exemptNodes: ExemptNodes
   /// The gratuitous ARP interval, or nil to disable periodic announcements.
   package var refreshInterval: Duration?
 
   package init(
-    node: String, ignoresExclusionLabel: Bool = false, refreshInterval: Duration? = nil
+    node: String, exemptNodes: ExemptNodes = .noNodes, refreshInterval: Duration? = nil
   ) {
     self.node = node
-    self.ignoresExclusionLabel = ignoresExclusionLabel
+    self.exemptNodes = exemptNodes
     self.refreshInterval = refreshInterval
   }
 
@@ -172,7 +172,7 @@ package struct Layer2Policy: Sendable, Hashable {
     {
       return .networkUnavailable
     }
-    return node.rejections(ignoresExclusionLabel: ignoresExclusionLabel).first
+    return node.rejections(exemptNodes: exemptNodes).first
       ?? (constraints.allowsAddress(on: name) ? nil : .noLocalEndpoint)
   }
 

@@ -104,7 +104,7 @@ package struct NodeState: Sendable, Hashable {
   }
 
   /// The label that excludes a node from external load balancing, regardless of its value.
-  package static let exclusionLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
+  package static let exclusionLabel = NodeLabel.exclusion
   package static let networkUnavailableCondition = "NetworkUnavailable"
   /// The Node condition types that speakers cache.
   package static let relevantConditions = Set(

@@ -95,9 +95,9 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
 
 extension NodeState {
   /// Returns the rejections that follow from the Node's conditions and labels. They apply to every protocol.
-  package func rejections(ignoresExclusionLabel: Bool) -> [NodeRejection] {
+  package func rejections(exemptNodes: ExemptNodes) -> [NodeRejection] {
     (hasLostNetwork ? [.networkUnavailable] : [])
-      + (labels[Self.exclusionLabel] != nil && !ignoresExclusionLabel ? [.excluded] : [])
+      + (exemptNodes.excludesNode(labels: labels) ? [.excluded] : [])
   }
 }
 

@@ -16,11 +16,11 @@ package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
   /// Determines why no node announces a Service.
   ///
   /// - Parameters:
-  ///   - ignoresExclusionLabel: Whether the speakers run with `--ignore-exclude-lb`.
+  ///   - exemptNodes: The nodes that announce despite the exclusion label.
   ///   - cache: A cache shared by Services that have the same candidates.
   /// - Returns: Nil if a node announces the Service, or if this installation does not handle it.
   package init?(
-    _ snapshot: ServiceSnapshot, cluster: ClusterView, ignoresExclusionLabel: Bool = false,
+    _ snapshot: ServiceSnapshot, cluster: ClusterView, exemptNodes: ExemptNodes = .noNodes,
     cache: inout ElectionCache
   ) {
     let service: EligibleService
@@ -45,7 +45,7 @@ package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
     }
     var reasons: [String: ReasonDescriptor] = [:]
     if !layer2.isEmpty {
-      let policy = Layer2Policy(node: "", ignoresExclusionLabel: ignoresExclusionLabel)
+      let policy = Layer2Policy(node: "", exemptNodes: exemptNodes)
       guard !cache.hasCandidate(for: service, snapshot.endpoints, cluster, policy),
         let eligibility = try? policy.eligibility(of: snapshot, cluster: cluster),
         eligibility.order.isEmpty
@@ -54,7 +54,7 @@ package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
     }
     if !bgp.isEmpty {
       for (node, state) in cluster.nodes where state.isMember {
-        let policy = BGPAnnouncementPolicy(node: node, ignoresExclusionLabel: ignoresExclusionLabel)
+        let policy = BGPAnnouncementPolicy(node: node, exemptNodes: exemptNodes)
         switch policy.decide(snapshot, cluster: cluster) {
         case .announce: return nil
         // A node normally defers to another node that announces the Service. With a shared address, that node may

@@ -8,7 +8,7 @@ package struct ServiceSnapshot: Sendable {
   /// The Service's properties, or nil if it was deleted.
   package var info: ServiceInfo?
   package var endpoints: UsableEndpoints
-  /// The endpoints as they were before ``drainTerminatingEndpoints(cluster:)`` ran, or nil if
+  /// The endpoints as they were before ``drainTerminatingEndpoints(cluster:exemptNodes:)`` ran, or nil if
   /// no endpoints were removed.
   var endpointsBeforeDrain: UsableEndpoints?
   package var eligibility: Result<EligibleService, Ineligibility>

@@ -25,7 +25,7 @@ extension SpeakerStateMachine {
       loadBalancerClass: settings.loadBalancerClass, servicesWithAddress: servicesWithAddress)
     snapshot.applySharingGroups(sharingGroups, in: cluster)
     snapshot.applySharingRanks(sharingRanks)
-    snapshot.drainTerminatingEndpoints(cluster: cluster)
+    snapshot.drainTerminatingEndpoints(cluster: cluster, exemptNodes: settings.policy.exemptNodes)
     return snapshot
   }
 

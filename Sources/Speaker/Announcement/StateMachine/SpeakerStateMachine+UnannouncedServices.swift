@@ -17,7 +17,7 @@ extension SpeakerStateMachine {
     }
     var cache = ElectionCache()
     let lackOfEligibleNodes = UnannouncedReason(
-      snapshot, cluster: cluster, ignoresExclusionLabel: settings.policy.ignoresExclusionLabel,
+      snapshot, cluster: cluster, exemptNodes: settings.policy.exemptNodes,
       cache: &cache)
     return lackOfEligibleNodes ?? obstacle.map { UnannouncedReason(ofOneAddress: $0) }
   }
@@ -96,7 +96,7 @@ extension SpeakerStateMachine {
         $0.families.contains(address.family) && $0.selectsNode(labels: node.labels)
       }
       let policy = BGPAnnouncementPolicy(
-        node: name, ignoresExclusionLabel: settings.policy.ignoresExclusionLabel)
+        node: name, exemptNodes: settings.policy.exemptNodes)
       guard node.isMember, !peers.isEmpty,
         case .announce(let announcement) = policy.decide(snapshot, cluster: cluster)
       else { return false }

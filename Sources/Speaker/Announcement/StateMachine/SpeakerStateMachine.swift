@@ -195,7 +195,7 @@ package struct SpeakerStateMachine: Sendable {
     layer2 = Layer2Ownership(policy: settings.policy)
     bgp = BGPAnnouncementTracker(
       policy: BGPAnnouncementPolicy(
-        node: node, ignoresExclusionLabel: settings.policy.ignoresExclusionLabel))
+        node: node, exemptNodes: settings.policy.exemptNodes))
     syncGate = KubeProxySyncGate(node: node)
   }
 
@@ -482,7 +482,7 @@ extension ValidatedConfiguration {
     func agree(_ property: ([String: String]) -> some Equatable) -> Bool {
       property(first) == property(second)
     }
-    return agree { $0[NodeState.exclusionLabel] != nil }
+    return agree(ExemptNodes.noNodes.excludesNode) && agree(ExemptNodes.controlPlane.excludesNode)
       && peers.allSatisfy { agree($0.selectsNode) }
       && pools.allSatisfy { pool in
         pool.bgpAdvertisements.allSatisfy { agree($0.selectsNode) }

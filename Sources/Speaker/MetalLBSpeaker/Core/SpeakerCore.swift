@@ -95,7 +95,10 @@ extension SpeakerStateMachine.Settings {
   init(_ options: SpeakerOptions, toleratedOutage: Duration) {
     self.init(
       policy: Layer2Policy(
-        node: options.nodeName, ignoresExclusionLabel: options.ignoresExclusionLabel,
+        node: options.nodeName,
+        exemptNodes: ExemptNodes(
+          ignoresLabel: options.ignoresExclusionLabel,
+          exemptsControlPlane: options.exemptsControlPlane),
         refreshInterval: options.gratuitousARPInterval))
     self.toleratedOutage = toleratedOutage
     loadBalancerClass = options.handledClass
