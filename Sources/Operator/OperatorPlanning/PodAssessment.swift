@@ -4,6 +4,8 @@ import KubernetesAPI
 struct PodAssessment: Sendable, Hashable {
   /// The reason why one of the Pods on a ready node is not ready.
   private(set) var cause: String?
+  /// The node of the Pod that ``cause`` describes.
+  private(set) var causeNode: String?
   /// The nodes that have a Pod of the workload but are not ready, sorted by name.
   private(set) var unreadyNodes: [String] = []
   /// Whether the workload is a DaemonSet that has a ready, up-to-date Pod on every eligible node that is ready.
@@ -23,7 +25,8 @@ struct PodAssessment: Sendable, Hashable {
     let active = unready.filter { !$0.hasExited }
     let overdue = reachable.first { $0.metadata.deletionTimestamp.map { $0 < now } ?? false }
     let suspect = active.first { $0.revision == revision } ?? active.first
-    cause = (suspect ?? overdue ?? unready.first)?.notReadyExplanation
+    let culprit = suspect ?? overdue ?? unready.first
+    (cause, causeNode) = (culprit?.notReadyExplanation, culprit?.spec?.nodeName)
     guard workload.key.resource == DaemonSet.resource, !unreadyNodes.isEmpty, !reachable.isEmpty,
       workload.hasAllPods
     else { return }

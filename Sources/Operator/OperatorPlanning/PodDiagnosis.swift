@@ -45,6 +45,10 @@ package struct PodDiagnosis: Sendable {
     [Self.rejectionMessage(for: stalls)].compactMap(\.self)
       + stalls.filter { $0.rejection == nil }.compactMap(\.pods.cause)
   }
+  /// The node of a speaker that is not ready, if there is one.
+  var unreadySpeakerNode: String? {
+    stalls.first { $0.workload.metadata.name == ComponentName.speaker }?.pods.causeNode
+  }
   var unreadyNodes: [String] { Set(stalls.flatMap(\.pods.unreadyNodes)).sorted() }
   /// Whether any workload needs another diagnosis.
   var needsPolling: Bool { !stalls.isEmpty }

@@ -44,8 +44,10 @@ extension Reconciliation {
       .addingPendingSteps(
         restart.pendingRestarts
           + [rollout.controllerHold, rollout.speakerHold?.rawValue].compactMap(\.self))
+    let invalidObjects =
+      diagnosis.unreadySpeakerNode.map(snapshot.speakerReports.configurationErrors) ?? []
     let explained = progress.addingCauses(
-      diagnosis.causes + diagnosis.unreadyNodes.map { "node \($0) is not ready" })
+      invalidObjects + diagnosis.causes + diagnosis.unreadyNodes.map { "node \($0) is not ready" })
     let problem = try await installationProblem(of: rollout)
     let inactiveOption = NodeFailure.unsupportedReason(for: rollout.input).map {
       MetalLBValidation.Warning(reason: .nodeFailureUnavailable, message: $0)

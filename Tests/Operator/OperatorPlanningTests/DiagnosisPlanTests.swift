@@ -80,6 +80,30 @@ import Testing
     #expect(fixture.isAvailable)
   }
 
+  @Test func `A paused rollout names the object that the unready speaker rejects`() async throws {
+    try await fixture.install()
+    fixture.configurationStates = try ["a", "b"].map { node in
+      let problems: JSONValue = [
+        ["severity": "Error", "message": .string("BGPPeer of-\(node): no Secret")],
+        ["severity": "Warning", "message": "IPAddressPool unused: not advertised"],
+      ]
+      let state: JSONValue = [
+        "metadata": ["name": .string("speaker-\(node)")], "status": ["problems": problems],
+      ]
+      return try state.decode(ConfigurationState.self)
+    }
+    try await fixture.reconcile()
+    #expect(fixture.isAvailable)
+    try await fixture.update(["logLevel": "debug"])
+    try inject(
+      .unready, into: ObjectKey(DaemonSet.resource, "speaker", namespace: PlanFixture.namespace))
+    try await diagnose()
+    let message = fixture.message(.progressing)
+    #expect(message.contains("BGPPeer of-a") && !message.contains(/of-b|unused/), "\(message)")
+    try await fixture.reconcile(after: .seconds(600))
+    #expect(fixture.message(.stalled).contains("BGPPeer of-a"))
+  }
+
   @Test func `A Pod on a dead node does not keep the other nodes from being updated`() async throws
   {
     try await fixture.install()
