@@ -1,3 +1,21 @@
+apiVersion: v1
+kind: Secret
+metadata:
+  name: metrics-token
+  namespace: metallb-system
+  annotations:
+    kubernetes.io/service-account.name: metrics-reader
+  labels:
+    metallb.io/inventory: metallb-system
+  ownerReferences:
+  - apiVersion: metallb.io/v1beta1
+    kind: MetalLB
+    name: metallb
+    uid: 7bd84ab2-8ca8-4cf1-8d9d-8e3c5c0b1f5a
+    controller: true
+    blockOwnerDeletion: true
+type: kubernetes.io/service-account-token
+---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
@@ -22,7 +40,10 @@ spec:
   - port: metricshttps
     honorLabels: true
     scheme: https
-    bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
+    authorization:
+      credentials:
+        name: metrics-token
+        key: token
     tlsConfig:
       insecureSkipVerify: true
   jobLabel: app.kubernetes.io/name
@@ -57,13 +78,19 @@ spec:
   - port: metricshttps
     honorLabels: true
     scheme: https
-    bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
+    authorization:
+      credentials:
+        name: metrics-token
+        key: token
     tlsConfig:
       insecureSkipVerify: true
   - port: frrmetricshttps
     honorLabels: true
     scheme: https
-    bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
+    authorization:
+      credentials:
+        name: metrics-token
+        key: token
     tlsConfig:
       insecureSkipVerify: true
   jobLabel: app.kubernetes.io/name
@@ -95,7 +122,10 @@ spec:
   - port: metricshttps
     honorLabels: true
     scheme: https
-    bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
+    authorization:
+      credentials:
+        name: metrics-token
+        key: token
     tlsConfig:
       insecureSkipVerify: true
   jobLabel: app.kubernetes.io/name
@@ -127,7 +157,10 @@ spec:
   - port: metricshttps
     honorLabels: true
     scheme: https
-    bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
+    authorization:
+      credentials:
+        name: metrics-token
+        key: token
     tlsConfig:
       insecureSkipVerify: true
   jobLabel: app.kubernetes.io/name
