@@ -1,4 +1,4 @@
-# Runs the tiers that a release requires, so that a failure is found before the tag.
+# Runs the tiers that a release requires, so that a failure is found before the tag. Also fails if upstream has a new release.
 # Each shard also runs locally, for example with `hack/test release --shard 3/8`.
 name: nightly
 on:
@@ -8,6 +8,12 @@ on:
 permissions:
   contents: read
 jobs:
+  upstream-release:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+    - uses: actions/checkout@v5
+    - run: hack/check-upstream
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
@@ -42,8 +48,10 @@ jobs:
         - release --shard 6/8
         - release --shard 7/8
         - release --shard 8/8
-        - upstream --shard 1/2
-        - upstream --shard 2/2
+        - upstream --shard 1/4
+        - upstream --shard 2/4
+        - upstream --shard 3/4
+        - upstream --shard 4/4
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     container: *container

@@ -11,7 +11,7 @@ import pytest
 
 pytest.register_assert_rewrite("harness")
 
-from harness import ROOT
+from harness import ROOT, UPSTREAM_VERSION
 from harness.commands import is_isolated
 from harness.control_plane import ControlPlane
 from harness.installation import Installation, reset
@@ -48,6 +48,11 @@ def marker_options(test, name):
     return marker.kwargs if marker else {}
 
 
+def lab_options(test):
+    parameters = test.callspec.params if hasattr(test, "callspec") else {}
+    return LabOptions(**marker_options(test, "lab"), upstream_version=parameters.get("upstream_version", UPSTREAM_VERSION))
+
+
 def tier_of(test):
     """The marker of a parameter overrides that of the function, which overrides that of the file."""
     markers = [*reversed(test.own_markers), *test.parent.iter_markers()]
@@ -67,13 +72,13 @@ def pytest_collection_modifyitems(config, items):
             raise pytest.UsageError(f"no workflow runs {test.nodeid}: add the step `{TIERS[tier]}` to a workflow")
     items[:] = [test for test in items if tier_of(test) in (config.option.tier or TIERS)]
     # Changing the lab or the operator is slow, so tests with the same needs run together.
-    items.sort(key=lambda test: (LabOptions(**marker_options(test, "lab")), "installation" in test.fixturenames))
+    items.sort(key=lambda test: (lab_options(test), "installation" in test.fixturenames))
 
 
 def pytest_collection_finish(session):
     def describe(test):
         uses_lab = "lab" in test.fixturenames or test.get_closest_marker("lab")
-        lab = str(marker_options(test, "lab")) if uses_lab else None
+        lab = str(lab_options(test)) if uses_lab else None
         needs = [need for marker in test.iter_markers("needs") for need in marker.args]
         return {"id": test.nodeid, "file": test.path.name, "tier": tier_of(test), "lab": lab, "needs": needs}
 
@@ -197,7 +202,7 @@ class SharedLab:
     last_test = None
 
     def acquire(self, test):
-        options = LabOptions(**marker_options(test, "lab"))
+        options = lab_options(test)
         if self.lab and (self.lab.options != options or HAS_FAILED in self.last_test.stash):
             self.stop()
         self.lab = self.lab or Lab(options)
@@ -218,7 +223,13 @@ def shared_lab(isolation):
 
 
 @pytest.fixture
-def lab(request, shared_lab, keep_on_failure):
+def upstream_version():
+    """The upstream release on the nodes of `lab`. A test sets this parameter to run with each of `MIGRATED_VERSIONS`."""
+    return UPSTREAM_VERSION
+
+
+@pytest.fixture
+def lab(request, shared_lab, keep_on_failure, upstream_version):
     """A lab, with this process as its client."""
     with shared_lab.acquire(request.node).as_client() as lab:
         keep_on_failure(lab)

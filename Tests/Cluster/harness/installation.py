@@ -1,6 +1,7 @@
 """Installs MetalLB on a lab, and creates pools and Services."""
 
 import dataclasses
+import os
 import re
 import signal
 from collections.abc import Iterable
@@ -35,12 +36,12 @@ CONFIGURATION_KINDS = [
 
 
 def operator_manifest(implementation: str = "ours") -> str:
-    """Returns the shipped manifest. For `upstream`, the operator deploys upstream's controller and speakers."""
+    """Returns the shipped manifest. For `upstream`, the operator deploys the upstream release of the current lab."""
     manifest = (ROOT / "bundle/metallb-operator.yaml").read_text()
     if implementation == "upstream":
         assert UPSTREAM, "set METALLB_UPSTREAM to a directory with upstream's controller and speaker binaries"
         for component in "controller", "speaker":
-            image = f"localhost/{component}:{UPSTREAM.name}"
+            image = f"localhost/{component}:{os.environ['LAB_UPSTREAM_VERSION']}"
             manifest, count = re.subn(rf"(name: {component.upper()}_IMAGE\n *value: ).*", rf"\g<1>{image}", manifest)
             assert count == 1
         manifest = re.sub(r"( *)- name: SPEAKER_IMAGE", r'\1- {name: UPSTREAM_IMAGES, value: "true"}\n\g<0>', manifest)

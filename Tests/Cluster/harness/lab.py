@@ -15,7 +15,7 @@ import unittest.mock
 from collections.abc import Callable, Collection, Iterator
 from typing import Any, Self, TypeVar
 
-from harness import IMAGE_ARCHIVE, NAMESPACE, ROOT, UPSTREAM
+from harness import IMAGE_ARCHIVE, NAMESPACE, ROOT, UPSTREAM_VERSION, upstream_directory
 from harness.aliases import Argument, Command, JSONObject
 from harness.api import API
 from harness.commands import Background, attempt, is_isolated, network_namespace, run
@@ -38,6 +38,8 @@ class LabOptions:
     arguments: tuple = ()
     # Tests with different labels never share a lab.
     label: str = ""
+    # The release whose controller and speaker the nodes have, if METALLB_UPSTREAM is set.
+    upstream_version: str = UPSTREAM_VERSION
 
 
 def node_of(mac_address: str) -> str:
@@ -52,6 +54,9 @@ class Lab(contextlib.AbstractContextManager):
         assert is_isolated(), "a lab for tests must run as root, under hack/lib/isolate"
         self.options = options
         self.nodes = [f"node-{number + 1}" for number in range(options.nodes)]
+        # The directory with the files of upstream's release, or None.
+        self.upstream = upstream_directory(options.upstream_version)
+        assert not self.upstream or self.upstream.is_dir(), f"{self.upstream} is missing; create it with hack/lib/upstream"
         # The manifest of the operator that runs unchanged, if there is one.
         self.installed_manifest = None
         self._shared = {}
@@ -59,7 +64,7 @@ class Lab(contextlib.AbstractContextManager):
         command = ["metallb-lab", "up", "--dual-stack", "--router", "bird", "--nodes", options.nodes, *options.arguments]
         command += ["--kubernetes", ROOT / ".build/kubernetes/bin"]
         command += ["--image", f"localhost/metallb:v{OLDER_MANIFEST_VERSION}"]
-        command += ["--upstream", UPSTREAM] if UPSTREAM else []
+        command += ["--upstream", self.upstream] if self.upstream else []
         # These settings reduce the CPU time that Kubernetes spends in Go's garbage collector and scheduler.
         self._process = Background(command, env={"GOGC": 300, "GOMAXPROCS": 1})
         try:
@@ -67,6 +72,7 @@ class Lab(contextlib.AbstractContextManager):
             self.name = re.search(r"Lab (\S+) is ready", self._process.output)[1]
             entries = run(f'eval "$(hack/lab env {self.name})"; env -0').split("\0")
             self.environment = dict(entry.split("=", 1) for entry in entries if entry.startswith(("LAB_", "KUBECONFIG=")))
+            self.environment["LAB_UPSTREAM_VERSION"] = options.upstream_version
             # The ranges for layer 2 Services, by IP version.
             self.ranges = {4: self.environment["LAB_ADDRESSES"], 6: self.environment["LAB_IPV6_ADDRESSES"]}
             self.api = API(self.environment["KUBECONFIG"])

@@ -31,6 +31,8 @@ def import_upstream_images(lab: Lab) -> None:
 
     Hashing and unpacking a gigabyte on each node would take minutes. Each layer therefore contains only a marker file, and its
     unpacked directory is then filled with hard links.
+
+    The controller and the speaker are those of the lab's release. The operator and frr-k8s always belong to the newest release.
     """
     assert UPSTREAM, "set METALLB_UPSTREAM to the directory that hack/lib/upstream creates"
     runtimes = [pathlib.Path(f"/proc/{pid}") for pid in lab.node_processes("containerd")]
@@ -38,9 +40,9 @@ def import_upstream_images(lab: Lab) -> None:
     directory = disks[0].parent / "upstream-images"
     if directory.exists():
         return
-    _collect_layers(directory)
+    _collect_layers(lab.upstream, directory)
     archive = directory / "images.tar"
-    archive.write_bytes(_image_archive())
+    archive.write_bytes(_image_archive(lab.upstream))
     lab.import_images(archive)
     for disk in disks:
         for marker in disk.glob("containerd/*.overlayfs/snapshots/*/fs/*.layer"):
@@ -60,10 +62,10 @@ def install_frr_k8s() -> None:
     run("kubectl -n frr-k8s-system rollout status deployment,daemonset --timeout=4m")
 
 
-def _collect_layers(directory):
+def _collect_layers(release, directory):
     """Puts the files of each layer on the file system of the nodes' disks."""
     sources = {
-        "metallb": UPSTREAM,
+        "metallb": release,
         "operator": UPSTREAM / "operator",
         "frr-k8s": UPSTREAM / "frr-k8s",
         "frr": frr_root(run('. hack/lib/versions; echo "$FRR_SUITE"').strip()),
@@ -78,10 +80,11 @@ def _collect_layers(directory):
         run(["cp", library, directory / "frr/usr/lib"])
 
 
-def _image_archive():
+def _image_archive(release):
     """Returns an archive in the format of `docker save`."""
-    installers = [*UPSTREAM.glob("*/*.yaml"), ROOT / "Sources/Operator/OperatorRendering/Settings/OperatorEnvironment.swift"]
-    text = "\n".join([run(["helm", "template", UPSTREAM / "chart"]), *(file.read_text() for file in installers)])
+    installers = [*UPSTREAM.glob("*/*.yaml"), *release.glob("manifests/*.yaml")]
+    installers.append(ROOT / "Sources/Operator/OperatorRendering/Settings/OperatorEnvironment.swift")
+    text = "\n".join([run(["helm", "template", release / "chart"]), *(file.read_text() for file in installers)])
     architecture = run("dpkg --print-architecture").strip()
     files = {}
     manifest = []

@@ -6,7 +6,7 @@ import signal
 import pytest
 import yaml
 
-from harness import NAMESPACE, ROOT, UPSTREAM, guide
+from harness import MIGRATED_VERSIONS, NAMESPACE, ROOT, UPSTREAM, guide
 from harness.api import new_object, schemaless_crd
 from harness.argocd import Repository, argo_cd
 from harness.commands import Background, CommandError, run
@@ -18,7 +18,12 @@ from harness.traffic import repeating, wait_until_serving
 from harness.upstream_images import import_upstream_images, install_frr_k8s
 from harness.waiting import wait_until
 
-pytestmark = [pytest.mark.upstream, pytest.mark.timeout(1800), pytest.mark.lab(nodes=2, label="chart round trip")]
+pytestmark = [
+    pytest.mark.upstream,
+    pytest.mark.timeout(1800),
+    pytest.mark.lab(nodes=2, label="chart round trip"),
+    pytest.mark.parametrize("upstream_version", MIGRATED_VERSIONS),
+]
 
 # The guide states shorter outages. A speaker that had to wait for one of the guide's timeouts would exceed this limit.
 OUTAGE_SECONDS = 120
@@ -29,7 +34,7 @@ INSTALLATION = "Return to upstream's chart"
 
 class ChartTrip(RoundTrip):
     def __init__(self, lab, directory, helm, backend):
-        package = rf"helm package {UPSTREAM}/chart --version \1"
+        package = rf"helm package {lab.upstream}/chart --version \1"
         substitutions = {r"helm pull .* --version (\S+)": package}
         self.differences = [PRUNING_PROTECTION]
         if helm == 3:
@@ -199,7 +204,7 @@ def test_argo_cd_migrates_and_returns_with_one_commit_each(trip, repository, bac
         "ignoreDifferences": [{"group": "*", "kind": "*", "jsonPointers": ["/spec/conversion/webhook/clientConfig/caBundle"]}],
     }
     api.apply(new_object("argoproj.io/v1alpha1", "Application", "metallb-chart", "argocd", spec=spec))
-    commit(UPSTREAM / "chart")
+    commit(trip.lab.upstream / "chart")
     trip.api.wait_for_webhook()
     services = trip.serve()
     recorded = trip.record()
@@ -210,7 +215,7 @@ def test_argo_cd_migrates_and_returns_with_one_commit_each(trip, repository, bac
             commit(CHART, "migration.yaml")
             trip.assert_migrated(services, backend)
         with trip.outage(services, OUTAGE_SECONDS):
-            commit(UPSTREAM / "chart")
+            commit(trip.lab.upstream / "chart")
             if backend == "frr-k8s":
                 trip.follow("return", "Restart the chart's speakers with frr-k8s")
         trip.follow("return", "Finish the return", "Remove the operator's CRD")

@@ -5,7 +5,7 @@ import signal
 
 import pytest
 
-from harness import NAMESPACE, UPSTREAM, guide
+from harness import MIGRATED_VERSIONS, NAMESPACE, UPSTREAM_VERSION, guide
 from harness.commands import Background
 from harness.faults import send
 from harness.round_trip import PRUNING_PROTECTION, RoundTrip
@@ -34,7 +34,7 @@ class ManifestRoundTrip(RoundTrip):
         self.origin = origin
         self.is_interrupted = is_interrupted
         import_upstream_images(lab)
-        shutil.copy(UPSTREAM / MANIFESTS[origin], directory / "upstream.yaml")
+        shutil.copy(lab.upstream / MANIFESTS[origin], directory / "upstream.yaml")
         self.run("kubectl apply -f upstream.yaml")
         if origin == "operator":
             self.create_upstream_resource()
@@ -108,18 +108,23 @@ class ManifestRoundTrip(RoundTrip):
             self.follow("return", "Finish the return", "Remove the operator's CRD")
 
 
-def on_new_lab(*values):
-    """Upstream's installations have cluster-scoped objects that the next test would not remove."""
-    return pytest.param(*values, marks=pytest.mark.lab(nodes=2, label=f"{__name__} {values}"))
+def on_new_labs(origin, *values):
+    """Returns a case for each release. Upstream's operator deploys only the newest one.
+
+    Upstream's installations have cluster-scoped objects that the next test would not remove.
+    """
+    lab = pytest.mark.lab(nodes=2, label=f"{__name__} {origin} {values}")
+    versions = [UPSTREAM_VERSION] if origin == "operator" else MIGRATED_VERSIONS
+    return [pytest.param(version, origin, *values, marks=lab) for version in versions]
 
 
 @pytest.mark.parametrize(
-    "origin, installer, migration_outage, return_outage",
+    "upstream_version, origin, installer, migration_outage, return_outage",
     [
-        on_new_lab("native", "manifest", 15, 90),
+        *on_new_labs("native", "manifest", 15, 90),
         # Upstream's webhooks wait for the kubelet to update their certificates, which takes up to 90 seconds.
-        on_new_lab("frr-k8s", "manifest", 120, 300),
-        on_new_lab("operator", "helm", 15, 180),
+        *on_new_labs("frr-k8s", "manifest", 120, 300),
+        *on_new_labs("operator", "helm", 15, 180),
     ],
 )
 def test_a_round_trip_restores_the_installation(lab, tmp_path, origin, installer, migration_outage, return_outage):
@@ -136,7 +141,9 @@ def test_a_round_trip_restores_the_installation(lab, tmp_path, origin, installer
     trip.assert_stable(trip.services)
 
 
-@pytest.mark.parametrize("origin, installer", [on_new_lab("native", "helm"), on_new_lab("operator", "manifest")])
+@pytest.mark.parametrize(
+    "upstream_version, origin, installer", [*on_new_labs("native", "helm"), *on_new_labs("operator", "manifest")]
+)
 def test_each_step_can_be_interrupted_and_repeated(lab, tmp_path, origin, installer):
     trip = ManifestRoundTrip(lab, tmp_path, origin, is_interrupted=True)
     with trip.guarded():
@@ -149,7 +156,7 @@ def test_each_step_can_be_interrupted_and_repeated(lab, tmp_path, origin, instal
     trip.assert_stable(trip.services)
 
 
-@pytest.mark.parametrize("origin", [on_new_lab("native")])
+@pytest.mark.parametrize("upstream_version, origin", on_new_labs("native"))
 def test_an_incomplete_migration_can_be_abandoned(lab, tmp_path, origin):
     trip = ManifestRoundTrip(lab, tmp_path, origin)
     with trip.guarded(), trip.outage(trip.services, 90):

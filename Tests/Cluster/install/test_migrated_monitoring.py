@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from harness import NAMESPACE, UPSTREAM
+from harness import MIGRATED_VERSIONS, NAMESPACE, UPSTREAM
 from harness.api import schemaless_crd
 from harness.commands import run
 from harness.installers import OPERATOR
@@ -72,10 +72,11 @@ def lost(before, after):
 
 
 @pytest.mark.lab(nodes=1, label="monitored chart")
+@pytest.mark.parametrize("upstream_version", MIGRATED_VERSIONS)
 def test_from_the_chart(trip):
     (trip.directory / "old.yaml").write_text(CHART_VALUES)
     trip.follow("helm", "Create the namespace")
-    trip.run(f"helm install metallb {UPSTREAM}/chart -n {NAMESPACE} -f old.yaml")
+    trip.run(f"helm install metallb {trip.lab.upstream}/chart -n {NAMESPACE} -f old.yaml")
     before = observe(trip)
     assert before["job-pattern"] == before["annotations"] == {"controller", "speaker"}
     reported = preview(trip)
@@ -88,8 +89,9 @@ def test_from_the_chart(trip):
 
 
 @pytest.mark.lab(nodes=1, label="monitored manifest")
+@pytest.mark.parametrize("upstream_version", MIGRATED_VERSIONS)
 def test_from_the_manifest(trip):
-    shutil.copy(UPSTREAM / "manifests/metallb-native-prometheus.yaml", trip.directory / "upstream.yaml")
+    shutil.copy(trip.lab.upstream / "manifests/metallb-native-prometheus.yaml", trip.directory / "upstream.yaml")
     trip.run("kubectl apply -f upstream.yaml")
     before = observe(trip)
     assert before["annotations"] == {"controller", "speaker"}

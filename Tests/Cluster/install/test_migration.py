@@ -8,7 +8,7 @@ import time
 import pytest
 import yaml
 
-from harness import NAMESPACE
+from harness import MIGRATED_VERSIONS, NAMESPACE
 from harness.api import ingress_addresses, metallb_object
 from harness.commands import Background, attempt, run
 from harness.faults import paused
@@ -16,7 +16,11 @@ from harness.installation import operator_manifest
 from harness.traffic import fetch, wait_until_serving
 from harness.waiting import wait_until
 
-pytestmark = [pytest.mark.upstream, pytest.mark.parametrize("implementation", ["upstream"])]
+pytestmark = [
+    pytest.mark.upstream,
+    pytest.mark.parametrize("implementation", ["upstream"]),
+    pytest.mark.parametrize("upstream_version", MIGRATED_VERSIONS),
+]
 
 # Keeps Kubernetes from replacing speakers, so that a rollout advances only when the test deletes a Pod.
 ROLLOUT_HOLD = """

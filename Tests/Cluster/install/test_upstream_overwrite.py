@@ -2,7 +2,7 @@
 
 import pytest
 
-from harness import NAMESPACE, UPSTREAM
+from harness import EARLIER_UPSTREAM_VERSIONS, NAMESPACE, UPSTREAM
 from harness.api import condition
 from harness.commands import run
 from harness.installation import reset
@@ -10,8 +10,7 @@ from harness.traffic import wait_until_serving
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.upstream
-EARLIER_VERSIONS = run('. hack/lib/versions; echo "$EARLIER_UPSTREAM_VERSIONS"').split()
-DIRECTORIES = {version: f"releases/{version}" for version in EARLIER_VERSIONS} | {"current": "manifests"}
+DIRECTORIES = {version: f"releases/{version}" for version in EARLIER_UPSTREAM_VERSIONS} | {"current": "manifests"}
 
 
 @pytest.mark.parametrize("directory", DIRECTORIES.values(), ids=DIRECTORIES)
