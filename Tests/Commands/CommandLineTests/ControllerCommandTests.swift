@@ -19,7 +19,7 @@ import Testing
 
   @Test(arguments: [
     "--log-level=loud", "--webhook-mode=some", "--port=70000", "--tls-min-version=VersionTLS9",
-    "--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "--tls-curve-preferences=29,29",
+    "--tls-cipher-suites=AES", "--tls-curve-preferences=29,29",
     "--tls-curve-preferences=0",
   ])
   func `An invalid flag value is rejected`(flag: String) {
@@ -39,13 +39,11 @@ import Testing
     #expect(command.isAccepted)
   }
 
-  @Test(arguments: [("VersionTLS12", true), ("VersionTLS13", false)])
-  func `Flags are still validated when combined with environment variables`(
-    version: String, isValid: Bool
-  ) {
+  @Test(arguments: ["", "VersionTLS12", "VersionTLS13"])
+  func `Cipher suites are accepted with every minimum version`(version: String) {
     let command = ParsedCommand(
       "controller", ["--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"],
       variables: ["TLS_MIN_VERSION": version])
-    #expect(command.isAccepted == isValid)
+    #expect(command.isAccepted)
   }
 }

@@ -91,7 +91,7 @@ import Testing
     (.flag("--log-level=loud"), "loud"), (.flag("--port=70000"), "--port"),
     (.flag("--health-probe-port=0"), "--health-probe-port"),
     (.flag("--tls-min-version=VersionTLS9"), "VersionTLS9"),
-    (.flag("--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"), "TLS"),
+    (.flag("--tls-cipher-suites=AES"), "AES"),
   ]
 
   @Test(arguments: rejectedCases)

@@ -346,7 +346,7 @@ struct BGPAdvertisementTests {
     let warnings = assess(sources).warnings.filter { $0.reason == .unsupportedByBackend }
     #expect(
       warnings.map { $0.message.prefix { $0 != " " } }
-        == (backend == .frrK8s ? ["spec.\(field)"] : []))
+        == (backend == .frrK8s && field != "asPathPrepend" ? ["spec.\(field)"] : []))
   }
 
   @Test(arguments: singleValuedFields)

@@ -404,6 +404,15 @@ struct ServiceConvergenceTests {
 
   // MARK: Status and annotations
 
+  @Test func `The pool annotation of an old controller is removed without a warning`() {
+    var convergence = ClockedConvergence(ipv4Pool)
+    let current = convergence.settle(service(annotations: [:])).service
+    var old = current
+    old.metadata.annotations["metallb.universe.tf/ip-allocated-from-pool"] = "former"
+    let (decision, web) = convergence.settle(old)
+    #expect(web == current && decision.events == [])
+  }
+
   @Test func `Deprecated annotations are reported only when the Service is updated`() {
     var convergence = ClockedConvergence(ipv4Pool)
     let (decision, web) = convergence.settle(

@@ -104,7 +104,7 @@ import Timekeeping
     client.maximumTLSVersion = .tlsv12
     let limits = try ServerTLSOptions(
       minimumVersion: "VersionTLS12", cipherSuites: "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
-      curvePreferences: "29")
+      curvePreferences: "4588,29,23,24")
     try await withService(
       { makeEndpoint(.tls(.selfSigned(certificate), limits), nil, $0) }, tls: client
     ) {

@@ -51,12 +51,12 @@ import Testing
   }
 
   @Test(arguments: ["", "VersionTLS13", "VersionTLS14"])
-  func `Listing cipher suites does not enable TLS 1.2 in lenient parsing`(version: String) {
+  func `Cipher suites are ignored unless the minimum version is TLS 1.2`(version: String) {
     var problems: [TLSOptionsError] = []
     let limits = ServerTLSOptions(
       minimumVersion: version, cipherSuites: "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
       curvePreferences: "", problems: &problems)
-    #expect(problems.last == .cipherSuitesNeedTLS12)
+    #expect(problems == (version == "VersionTLS14" ? [.unknownVersion(version)] : []))
     #expect(limits == ServerTLSOptions())
   }
 
@@ -71,9 +71,6 @@ import Testing
       InvalidFlagCase(version: "1.2", expectedError: .unknownVersion("1.2")),
       InvalidFlagCase(version: "VersionTLS14", expectedError: .unknownVersion("VersionTLS14")),
       InvalidFlagCase(suites: "AES", expectedError: .unknownCipherSuite("AES")),
-      InvalidFlagCase(
-        version: "", suites: "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
-        expectedError: .cipherSuitesNeedTLS12),
       InvalidFlagCase(curves: "x25519", expectedError: .unknownCurve("x25519")),
       InvalidFlagCase(curves: "0", expectedError: .unknownCurve("0")),
       InvalidFlagCase(curves: "65536", expectedError: .unknownCurve("65536")),

@@ -12,7 +12,7 @@ import Testing
   func `The profile is Intermediate by default`(value: JSONValue?) {
     let options = value.map(Self.tlsOptions) ?? TLSProfile.options([:])
     #expect(options.minVersion == "VersionTLS12")
-    #expect(options.curvePreferences == "")
+    #expect(options.curvePreferences == "4588,29,23,24")
     let names = options.cipherSuites.split(separator: ",")
     #expect(names.first == "TLS_AES_128_GCM_SHA256")
     #expect(names.contains("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256"))
@@ -43,6 +43,16 @@ import Testing
     ])
     #expect(options.cipherSuites == "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
     #expect(options.minVersion == "VersionTLS11")
+    #expect(options.curvePreferences == "")
+  }
+
+  @Test func `The groups of a custom profile are translated in their order`() {
+    let groups: JSONValue = [
+      "SecP384r1MLKEM1024", "SecP256r1MLKEM768", "X25519MLKEM768", "secp521r1", "nonsense",
+      "secp384r1", "secp256r1", "X25519",
+    ]
+    let options = Self.tlsOptions(forProfile: ["type": "Custom", "custom": ["groups": groups]])
+    #expect(options.curvePreferences == "4589,4587,4588,25,24,23,29")
   }
 
   @Test func `The webhook server's ConfigMap has all keys, even if they are empty`() throws {
@@ -54,7 +64,7 @@ import Testing
       Self.tlsOptions(forProfile: ["type": "Modern"]), namespace: "a")
     #expect(map.description == "ConfigMap a/metallb-tls-config")
     #expect(map.value[path: ["data", "TLS_MIN_VERSION"]] == "VersionTLS13")
-    #expect(map.value[path: ["data", "TLS_CURVE_PREFERENCES"]] == "")
+    #expect(map.value[path: ["data", "TLS_CURVE_PREFERENCES"]] == "4588,29,23,24")
     #expect(map.value[path: ["metadata", "ownerReferences"]] == nil)
   }
 

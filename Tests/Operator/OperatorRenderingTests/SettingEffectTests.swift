@@ -131,7 +131,7 @@ import Testing
         ].flatMap { argumentChanges(in: $0, from: "--log-level=info", to: "--log-level=debug") })
     ) { $0.logLevel = "debug" },
     .spec("empty logLevel", changes: []) { $0.logLevel = "" },
-    // These tests use upstream's speaker image, which has no flag for this setting.
+    // These tests use an image of upstream's speaker that has no flag for this setting.
     .spec("speakerGratuitousARPInterval", changes: []) {
       $0.speakerGratuitousARPInterval = "1m30s"
     },

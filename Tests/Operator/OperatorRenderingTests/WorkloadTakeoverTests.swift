@@ -166,6 +166,11 @@ import Testing
     #expect(try takeover(change, by: spec).lostSettings == [])
   }
 
+  @Test func `Disabled metrics have no remedy, because the operator rejects port 0`() throws {
+    let lost = try takeover(Customization(args: ["--port=0"])).lostSettings
+    #expect(lost.map(\.remediation) == [.unsupported])
+  }
+
   @Test func `Settings with no spec field are reported without revealing secrets`() throws {
     let changes = [
       Customization(args: ["--ml-bindport=9122"]), Customization(args: ["--ml-wan-config"]),

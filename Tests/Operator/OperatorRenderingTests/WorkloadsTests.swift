@@ -125,10 +125,31 @@ import Testing
         == true)
   }
 
-  @Test func `Upstream's speaker does not get NET_ADMIN`() throws {
+  @Test func `Upstream's speaker gets only NET_RAW`() throws {
     var input = try Self.input(.openshift)
     input.environment.images.areUpstreamImages = true
-    #expect(try !renderedYAML(input).contains("NET_ADMIN"))
+    #expect(try Set(renderedYAML(input).matches(of: /NET_\w+/).map(\.output)) == ["NET_RAW"])
+  }
+
+  @Test(arguments: [
+    ("v0.16.1", false), ("v0.16.2", true), ("0.16.2", true), ("v0.17.0-site.1", true),
+    ("custom", false),
+  ])
+  func `Upstream's speaker gets the gratuitous ARP interval if its release has the flag`(
+    tag: String, hasFlag: Bool
+  ) throws {
+    var input = try Self.input { $0.speakerGratuitousARPInterval = "1m" }
+    input.environment.images.areUpstreamImages = true
+    input.environment.images.speaker = try ImageReference("example.org/speaker:\(tag)")
+    #expect(try renderedYAML(input).contains("--gratuitous-arp-interval=60") == hasFlag)
+  }
+
+  @Test(arguments: [Platform.kubernetes, .openshift])
+  func `The Services of ServiceMonitors request no second scrape`(platform: Platform) throws {
+    var input = try Self.input(platform)
+    input.environment.monitors = .services
+    let text = try renderedYAML(input)
+    #expect(text.contains("speaker-monitor-service") && !text.contains("prometheus.io/scrape"))
   }
 
   @Test func `returnPaths adds a variable for each field that is set`() throws {

@@ -89,6 +89,26 @@ import Testing
       other.passwordSecret == SecretReference(name: "a-password", namespace: "frr-k8s-system"))
   }
 
+  @Test func `Prefixes are grouped by their prepend count, for eBGP peers only`() throws {
+    let inside = peer("b") { ($0.peerAddress, $0.peerASN) = ("192.0.2.2", $0.myASN) }
+    let counts = [3, 0, 10, 3]
+    let spec = IntegratedConfiguration(
+      hostname: "worker-1", peers: try configuredPeers([peer("a"), inside], []),
+      announcements: counts.enumerated().map {
+        route("198.51.100.\($0 + 1)", AnnouncementAttributes(asPathPrepend: $1))
+      }
+    ).frrK8sSpec(hostname: "worker-1", passwords: .inline)
+    let neighbors = try #require(spec.bgp?.routers?.first?.neighbors)
+    let lists = try neighbors.map {
+      try JSONValue(encoding: $0)[path: ["toAdvertise", "withAsPathPrepend"]]
+    }
+    let expected: JSONValue = [
+      ["asPathPrepend": 3, "prefixes": ["198.51.100.1/32", "198.51.100.4/32"]],
+      ["asPathPrepend": 10, "prefixes": ["198.51.100.3/32"]],
+    ]
+    #expect(lists.count == 2 && lists[0] == expected && lists[1] == Optional<JSONValue>.none)
+  }
+
   @Test func `The keepalive time may equal the hold time`() throws {
     let equal = peer("a") { ($0.holdTime, $0.keepaliveTime) = ("9s", "9s") }
     let spec = try Feature(name: "", peers: [equal]).configuration()

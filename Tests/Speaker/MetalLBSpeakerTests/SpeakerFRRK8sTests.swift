@@ -157,31 +157,95 @@ import Testing
     }
   }
 
-  /// Adds defaults to the FRRConfiguration schema, as the CRD that comes with frr-k8s does.
-  private func installSchemaWithDefaults(_ fixture: SpeakerFixture) async throws {
+  /// Installs the FRRConfiguration CRD with a changed schema for neighbors.
+  ///
+  /// - Parameter isInEffect: Whether a neighbor that the API server would store shows the change. The neighbor is
+  ///   submitted with a `localASN`.
+  private func installNeighborSchema(
+    _ fixture: SpeakerFixture, change: (inout JSONValue) -> Void = { _ in },
+    until isInEffect: (FRRConfiguration.Neighbor?) -> Bool
+  ) async throws {
     let text = CustomResourceDefinitions.yaml.first { $0.plural == "frrconfigurations" }?.text
     var definition = try JSONValue(yaml: try #require(text))
     var version = try #require(definition[path: ["spec", "versions"]]?.arrayValue?.first)
-    let fields = [
+    let path = [
       "schema", "openAPIV3Schema", "properties", "spec", "properties", "bgp", "properties",
-      "routers", "items", "properties", "neighbors", "items", "properties",
+      "routers", "items", "properties", "neighbors", "items",
     ]
-    version[path: fields + ["disableMP", "default"]] = .bool(false)
-    version[path: fields + ["dualStackAddressFamily", "default"]] = .bool(false)
-    let mode = ["toAdvertise", "properties", "allowed", "properties", "mode", "default"]
-    version[path: fields + mode] = .string("filtered")
+    var schema = try #require(version[path: path])
+    change(&schema)
+    version[path: path] = schema
     definition[path: ["spec", "versions"]] = .array([version])
     try await fixture.cluster.installCRDs(yaml: definition.yamlText())
 
     // The API server applies a changed schema asynchronously.
+    var neighbor = FRRConfiguration.Neighbor()
+    neighbor.localASN = 8
     var router = FRRConfiguration.Router(asn: 7)
-    router.neighbors = [FRRConfiguration.Neighbor()]
+    router.neighbors = [neighbor]
     let probe = FRRConfiguration(
       metadata: ObjectMeta(name: "probe", namespace: fixture.namespace),
       spec: FRRConfiguration.Spec(bgp: FRRConfiguration.BGP(routers: [router])))
     while true {
       let stored = try await fixture.client.create(probe, options: WriteOptions(dryRun: true))
-      if stored.spec != probe.spec { return }
+      if isInEffect(stored.spec?.bgp?.routers?.first?.neighbors?.first) { return }
+    }
+  }
+
+  /// Adds defaults to the FRRConfiguration schema, as the CRD that comes with frr-k8s does.
+  private func installSchemaWithDefaults(_ fixture: SpeakerFixture) async throws {
+    try await installNeighborSchema(fixture) { schema in
+      schema[path: ["properties", "disableMP", "default"]] = .bool(false)
+      schema[path: ["properties", "dualStackAddressFamily", "default"]] = .bool(false)
+      let allowed = ["properties", "toAdvertise", "properties", "allowed"]
+      schema[path: allowed + ["properties", "mode", "default"]] = .string("filtered")
+    } until: {
+      $0?.disableMP == false
+    }
+  }
+
+  @Test(.needsExclusiveCluster)
+  func `Fields that an older frr-k8s discards are reported, and written once it is upgraded`()
+    async throws
+  {
+    try await withFixture(isExclusive: true) { fixture in
+      try await installNeighborSchema(fixture) { schema in
+        for parent in [[], ["properties", "toAdvertise"]] {
+          schema[path: parent + ["x-kubernetes-preserve-unknown-fields"]] = .none
+          // The speaker sets dualStackAddressFamily to false, so its loss changes nothing.
+          for name in ["withAsPathPrepend", "localASN", "dualStackAddressFamily"] {
+            schema[path: parent + ["properties", name]] = .none
+          }
+        }
+      } until: {
+        $0?.localASN == nil
+      }
+      func patch(_ kind: ResourceKind, _ name: String, _ spec: JSONValue) async throws {
+        _ = try await fixture.client.patch(
+          kind, name, namespace: fixture.namespace, .merge(["spec": spec]))
+      }
+      try await patch(BGPAdvertisement.resource, "gold", ["asPathPrepend": 3])
+      try await patch(BGPPeer.resource, "router", ["localASN": 64_600])
+      try await withSpeaker(fixture) {
+        let state = try await fixture.waitForObject(ConfigurationState.self) {
+          $0.status?.problems?.count == 2
+        }
+        let problems = try #require(state.status?.problems)
+        #expect(problems.allSatisfy { $0.reason == "UnsupportedByBackend" })
+        let fields = problems.compactMap { $0.message.firstMatch(of: /discards (\w+)/)?.1 }
+        #expect(fields.sorted() == ["asPathPrepend", "localASN"])
+        let event = try await fixture.waitForEvent("UnsupportedByBackend")
+        #expect(event.involvedObject.name == "router")
+
+        try await installNeighborSchema(fixture, until: { $0?.localASN != nil })
+        // This change leaves the FRRConfiguration as it is, and only ends the wait for the next attempt.
+        try await patch(BGPAdvertisement.resource, "gold", ["peers": ["router"]])
+        _ = try await fixture.waitForObject(ConfigurationState.self) {
+          $0.status?.problems?.isEmpty != false
+        }
+        let object = try #require(try await waitForConfiguration(in: fixture) { _ in true })
+        #expect(try JSONValue(encoding: object.spec).jsonText.contains(#""asPathPrepend":3"#))
+      }
     }
   }
 

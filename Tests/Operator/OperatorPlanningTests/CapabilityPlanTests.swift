@@ -5,14 +5,15 @@ import Testing
 
 @testable import OperatorPlanning
 
-/// Tests the speakers' NET_ADMIN capability in clusters that admit it and in clusters that do not.
-@Suite struct NetAdminPlanTests {
+/// Tests the speakers' optional capabilities in clusters that admit them and in clusters that do not.
+@Suite struct CapabilityPlanTests {
   enum Target: CaseIterable { case daemonSet, pods }
 
   private let fixture = PlanFixture()
   private var hasNetAdmin: Bool {
     fixture.speakerPod?.addedCapabilities.contains("NET_ADMIN") == true
   }
+  private var capabilities: Set<String>? { fixture.speakerPod?.addedCapabilities }
   private var platform: Condition? { fixture.active(.platformSupported) }
 
   private static func connections(_ policy: JSONValue) -> JSONObject {
@@ -34,6 +35,76 @@ import Testing
     case .pods:
       fixture.podRejection = { message($0.spec?.addedCapabilities.contains("NET_ADMIN") == true) }
     }
+  }
+
+  private func allowOnly(_ allowed: Set<String>) {
+    fixture.podRejection = {
+      let refused = ($0.spec?.addedCapabilities ?? []).subtracting(allowed)
+      return refused.isEmpty ? nil : "may not add \(refused.sorted())"
+    }
+  }
+
+  @Test(
+    arguments: [[], ["NET_ADMIN"], ["NET_BIND_SERVICE"]] as [Set<String>], ["Handover", "Reset"])
+  func `A policy that admits upstream's speaker admits ours with all that it allows`(
+    alsoAllowed: Set<String>, connections: String
+  ) async throws {
+    let allowed = alsoAllowed.union(["NET_RAW"])
+    let wanted = Set(
+      ["NET_RAW", "NET_BIND_SERVICE"] + (connections == "Reset" ? [] : ["NET_ADMIN"]))
+    allowOnly(allowed)
+    try await fixture.install(connections == "Reset" ? Self.connections("Reset") : [:])
+    #expect(capabilities == wanted.intersection(allowed))
+    #expect(fixture.active(.degraded) == nil && fixture.events == ["Available"])
+    let message = fixture.message(.platformSupported)
+    let refused = wanted.subtracting(allowed).sorted()
+    #expect(refused.allSatisfy { message.contains(#"may not add ["\#($0)"]"#) })
+    if !refused.isEmpty {
+      #expect(message.hasPrefix("admission rejects \(refused.joined(separator: " and "))"))
+    }
+
+    fixture.restart()
+    try await fixture.reconcile()
+    #expect(fixture.writes.isEmpty)
+  }
+
+  @Test func `Each capability is withheld and restored on its own`() async throws {
+    allowOnly(["NET_RAW", "NET_BIND_SERVICE"])
+    try await fixture.install()
+    allowOnly(["NET_RAW"])
+    try await fixture.reconcile(after: .seconds(60))
+    #expect(capabilities == ["NET_RAW"])
+
+    allowOnly(["NET_RAW", "NET_ADMIN"])
+    try await fixture.reconcile(after: .seconds(60))
+    #expect(capabilities == ["NET_RAW"])
+    try await fixture.reconcile(after: .seconds(300))
+    #expect(capabilities == ["NET_RAW", "NET_ADMIN"])
+    #expect(platform?.reason == "NetBindServiceRejected")
+  }
+
+  @Test func `A required capability that an SCC lacks is named first`() async throws {
+    func refusal(_ scc: String, _ capability: String) -> String {
+      #"provider \#(scc): .containers[0].capabilities.add: Invalid value: "\#(capability)": capability may not be added"#
+    }
+    let errors = [
+      #"provider "anyuid": Forbidden: not usable by user or serviceaccount"#,
+      "provider restricted-v2: .spec.securityContext.hostNetwork: Invalid value: true: Host network is not allowed to be used",
+      refusal("restricted-v2", "NET_RAW"), refusal("hostnetwork", "NET_ADMIN"),
+      refusal("hostnetwork", "NET_RAW"), refusal("site", "NET_ADMIN"),
+    ]
+    fixture.podRejection = {
+      guard $0.spec?.addedCapabilities.contains("NET_ADMIN") == true else { return nil }
+      return
+        "unable to validate against any security context constraint: [\(errors.joined(separator: ", "))]"
+    }
+    try await fixture.install(["extensions": ["icmpReplies": "Enabled"]])
+    try fixture.setStatus(of: "speaker", ["currentNumberScheduled": 1, "numberReady": 1])
+    try await fixture.reconcile()
+    try await fixture.reconcile(after: .seconds(20))
+    #expect(
+      fixture.message(.degraded).hasPrefix(
+        "the API server rejects Pods; add NET_ADMIN to allowedCapabilities of SCC site;"))
   }
 
   @Test(arguments: Target.allCases, [Platform.kubernetes, .openshift])
