@@ -79,6 +79,109 @@ spec:
                               vrf:
                                 type: string
                                 description: Name of the VRF to import routes from.
+                        evpn:
+                          type: object
+                          description: EVPN settings of the router instance.
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            advertiseVNIs:
+                              type: string
+                              description: >-
+                                Which VNIs to advertise to EVPN neighbors: "All" or "Disabled". Requires a neighbor with
+                                the evpn address family.
+                              enum: [Disabled, All]
+                            advertiseSVI:
+                              type: boolean
+                              description: >-
+                                Whether to advertise the IP and MAC addresses of each switch virtual interface (SVI) in
+                                type 2 routes. Defaults to false.
+                            l2vnis:
+                              type: array
+                              description: Settings of layer 2 VNIs. Requires a neighbor with the evpn address family.
+                              maxItems: 10
+                              items:
+                                type: object
+                                required: [vni]
+                                x-kubernetes-preserve-unknown-fields: true
+                                properties:
+                                  vni:
+                                    type: integer
+                                    description: VXLAN network identifier (VNI) of the layer 2 network, from 1 to 16777215.
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 16777215
+                                  rd:
+                                    type: string
+                                    description: >-
+                                      Route distinguisher of the VNI, as an ASN or an IPv4 address followed by a colon and
+                                      a number, such as 64512:100.
+                                    maxLength: 21
+                                    pattern: '^[0-9]+((\.[0-9]+){3})?:[0-9]+$'
+                                  importRTs:
+                                    type: array
+                                    description: >-
+                                      Route targets of the routes to import, in the format of "rd". An asterisk before the
+                                      colon matches any ASN or address.
+                                    maxItems: 100
+                                    items:
+                                      type: string
+                                      maxLength: 21
+                                      pattern: '^(\*|[0-9]+((\.[0-9]+){3})?):[0-9]+$'
+                                  exportRTs:
+                                    type: array
+                                    description: Route targets to attach to exported routes, in the format of "rd".
+                                    maxItems: 100
+                                    items:
+                                      type: string
+                                      maxLength: 21
+                                      pattern: '^[0-9]+((\.[0-9]+){3})?:[0-9]+$'
+                            l3vni:
+                              type: object
+                              description: Settings of the layer 3 VNI. The router instance must not have neighbors.
+                              required: [vni, advertisePrefixes]
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                vni:
+                                  type: integer
+                                  description: VXLAN network identifier (VNI) of the layer 3 network, from 1 to 16777215.
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 16777215
+                                rd:
+                                  type: string
+                                  description: >-
+                                    Route distinguisher of the VNI, as an ASN or an IPv4 address followed by a colon and
+                                    a number, such as 64512:100.
+                                  maxLength: 21
+                                  pattern: '^[0-9]+((\.[0-9]+){3})?:[0-9]+$'
+                                importRTs:
+                                  type: array
+                                  description: >-
+                                    Route targets of the routes to import, in the format of "rd". An asterisk before the
+                                    colon matches any ASN or address.
+                                  maxItems: 100
+                                  items:
+                                    type: string
+                                    maxLength: 21
+                                    pattern: '^(\*|[0-9]+((\.[0-9]+){3})?):[0-9]+$'
+                                exportRTs:
+                                  type: array
+                                  description: Route targets to attach to exported routes, in the format of "rd".
+                                  maxItems: 100
+                                  items:
+                                    type: string
+                                    maxLength: 21
+                                    pattern: '^[0-9]+((\.[0-9]+){3})?:[0-9]+$'
+                                advertisePrefixes:
+                                  type: array
+                                  description: >-
+                                    Which prefixes to advertise in type 5 routes. The only value is "unicast", which
+                                    selects the unicast prefixes of the router instance.
+                                  minItems: 1
+                                  maxItems: 1
+                                  items:
+                                    type: string
+                                    enum: [unicast]
                         neighbors:
                           type: array
                           description: BGP neighbors to establish sessions with.
@@ -184,6 +287,25 @@ spec:
                                 type: boolean
                                 description: >-
                                   Deprecated. Use dualStackAddressFamily to select the address families of a session.
+                              addressFamilies:
+                                type: array
+                                description: >-
+                                  Kinds of routes to exchange with the neighbor: "unicast" (the default), "evpn" or
+                                  both.
+                                default: [unicast]
+                                maxItems: 2
+                                items:
+                                  type: string
+                                  enum: [unicast, evpn]
+                              allowAsIn:
+                                type: string
+                                description: >-
+                                  Whether to accept routes whose AS path contains the local ASN. A number ("1", "2",
+                                  "3", "4", "5", "6", "7", "8", "9" or "10") permits that many occurrences, and "origin"
+                                  permits the ASN only as the origin. By default, such routes are rejected unless
+                                  another FRRConfiguration permits them. With "none", no FRRConfiguration may permit
+                                  them.
+                                enum: ["", none, origin, "1", "2", "3", "4", "5", "6", "7", "8", "9", "10"]
                               toAdvertise:
                                 type: object
                                 description: >-
@@ -230,6 +352,39 @@ spec:
                                           minItems: 1
                                           items:
                                             type: string
+                                  nextHop:
+                                    type: object
+                                    description: Next hops to set on advertised prefixes. If omitted, FRR chooses them.
+                                    properties:
+                                      ipv4:
+                                        type: string
+                                        description: Next hop of IPv4 prefixes.
+                                        format: ipv4
+                                      ipv6:
+                                        type: string
+                                        description: Next hop of IPv6 prefixes.
+                                        format: ipv6
+                                  withAsPathPrepend:
+                                    type: array
+                                    description: Prefixes to advertise with a longer AS path.
+                                    items:
+                                      type: object
+                                      required: [asPathPrepend, prefixes]
+                                      properties:
+                                        asPathPrepend:
+                                          type: integer
+                                          description: Number of extra times to prepend the local ASN, from 1 to 10.
+                                          minimum: 1
+                                          maximum: 10
+                                        prefixes:
+                                          type: array
+                                          description: >-
+                                            Prefixes that get this AS path, in CIDR notation. Each prefix must also be
+                                            allowed by toAdvertise.allowed.
+                                          minItems: 1
+                                          items:
+                                            type: string
+                                            format: cidr
                                   withCommunity:
                                     type: array
                                     description: BGP communities to attach to advertised prefixes.

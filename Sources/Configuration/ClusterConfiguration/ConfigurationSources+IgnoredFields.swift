@@ -33,7 +33,6 @@ extension ConfigurationSources {
     guard backend == .frrK8s else { return [] }
     let extensions = advertisement.spec?.extensions
     let fields: [(name: String, isSet: Bool)] = [
-      ("asPathPrepend", (advertisement.spec?.asPathPrepend ?? 0) > 0),
       ("extensions.med", extensions?.med != nil),
       (
         "extensions.linkBandwidth",

@@ -5,8 +5,8 @@ package let frrK8sGroup = "frrk8s.metallb.io"
 
 /// `frrk8s.metallb.io/v1beta1 FRRConfiguration`: the FRR configuration that frr-k8s applies on the selected nodes.
 ///
-/// In the frr-k8s modes, each speaker writes one for its node. The fields match the schema in `crds/`. A newer
-/// frr-k8s may add fields. The schema preserves those fields, but this type never writes them.
+/// In the frr-k8s modes, each speaker writes one for its node. The fields match the schema in `crds/`, except for
+/// some that speakers never write, such as those for EVPN. The schema also preserves the fields of a newer frr-k8s.
 package struct FRRConfiguration: KubernetesResource {
   package static let resource = ResourceKind(
     group: frrK8sGroup, version: "v1beta1", kind: "FRRConfiguration", plural: "frrconfigurations")
@@ -84,6 +84,8 @@ package struct FRRConfiguration: KubernetesResource {
     package var allowed: AllowedOutPrefixes?
     package var withLocalPref: [LocalPrefPrefixes]?
     package var withCommunity: [CommunityPrefixes]?
+    /// Requires frr-k8s 0.0.27.
+    package var withAsPathPrepend: [ASPathPrependPrefixes]?
 
     package init() {}
   }
@@ -115,6 +117,17 @@ package struct FRRConfiguration: KubernetesResource {
 
     package init(community: String, prefixes: [String]) {
       self.community = community
+      self.prefixes = prefixes
+    }
+  }
+
+  package struct ASPathPrependPrefixes: Codable, Sendable, Hashable {
+    /// The number of extra times to prepend the local ASN, from 1 to 10.
+    package var asPathPrepend: Int?
+    package var prefixes: [String]?
+
+    package init(asPathPrepend: Int, prefixes: [String]) {
+      self.asPathPrepend = asPathPrepend
       self.prefixes = prefixes
     }
   }

@@ -54,6 +54,7 @@ extension BGPInstance.Neighbor {
     var allowed: [String] = []
     var preferences: [UInt32: [String]] = [:]
     var communities: [BGPCommunity: [String]] = [:]
+    var prepends: [Int: [String]] = [:]
     for route in routes where families.contains(route.prefix.family) {
       guard let attributes = attributes[route.tag] else { continue }
       let prefix = route.prefix.description
@@ -61,6 +62,9 @@ extension BGPInstance.Neighbor {
       // Drain with a local preference of 1, because frr-k8s treats 0 as unset.
       if let preference = attributes.isDraining ? 1 : attributes.localPref, peer.isInternal {
         preferences[preference, default: []].append(prefix)
+      }
+      if attributes.asPathPrepend > 0, !peer.isInternal {
+        prepends[attributes.asPathPrepend, default: []].append(prefix)
       }
       for community in attributes.announcedCommunities {
         communities[community, default: []].append(prefix)
@@ -76,6 +80,10 @@ extension BGPInstance.Neighbor {
     if !communities.isEmpty {
       advertise.withCommunity = communities.sorted { $0.key < $1.key }
         .map { FRRConfiguration.CommunityPrefixes(community: "\($0.key)", prefixes: $0.value) }
+    }
+    if !prepends.isEmpty {
+      advertise.withAsPathPrepend = prepends.sorted { $0.key < $1.key }
+        .map { FRRConfiguration.ASPathPrependPrefixes(asPathPrepend: $0.key, prefixes: $0.value) }
     }
     return advertise
   }

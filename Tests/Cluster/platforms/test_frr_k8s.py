@@ -86,6 +86,16 @@ class Scenario(Installation):
             self.lab.wait_for_routes(self.routed, 1)
         self.wait_for_sessions()
 
+    def check_prepending(self):
+        def path_lengths():
+            routes = "".join(self.lab.birdc(f"show route for {address} all") for address in self.routed)
+            return [len(path.split()) for path in re.findall(r"as_path: (.*)", routes)]
+
+        paths = 2 * len(self.routed)
+        with self.api.patched("BGPAdvertisement", "bgp", asPathPrepend=3):
+            wait_until(lambda: path_lengths() == [4] * paths, "the AS paths are longer", interval=1)
+        wait_until(lambda: path_lengths() == [1] * paths, "the AS paths are short again", interval=1)
+
     def check_speaker_restarts(self):
         before = self.connections()
         with Streams(self.routed, 10) as streams, self.keeping_next_hops(2):
@@ -167,6 +177,7 @@ def test_the_router_has_the_routes_through_every_change(lab, backend):
     scenario.check_switch_from_native()
     scenario.check_status()
     scenario.check_routes()
+    scenario.check_prepending()
     scenario.check_speaker_restarts()
     scenario.check_passwords()
     scenario.check_bfd()

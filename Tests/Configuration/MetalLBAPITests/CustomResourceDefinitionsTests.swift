@@ -5,7 +5,7 @@ import MetalLBAPI
 import Testing
 
 @Suite struct CustomResourceDefinitionsTests {
-  /// A kind, the fields of its Swift type, and the schema fields that intentionally have no Swift counterpart.
+  /// A kind, the fields of its Swift type, and the names of the schema fields that intentionally have no Swift counterpart.
   struct Row: CustomTestStringConvertible, Sendable {
     var kind: any KubernetesResource.Type
     var resource: ResourceKind
@@ -25,7 +25,9 @@ import Testing
     Row(MetalLB.self), Row(AddressPool.self), Row(IPAddressPool.self), Row(L2Advertisement.self),
     Row(BGPPeer.self), Row(BGPAdvertisement.self), Row(BFDProfile.self), Row(Community.self),
     Row(ServiceL2Status.self), Row(ServiceBGPStatus.self), Row(ConfigurationState.self),
-    Row(FRRConfiguration.self), Row(FRRNodeState.self), Row(BGPSessionState.self),
+    Row(
+      FRRConfiguration.self, schemaOnlyFields: ["evpn", "addressFamilies", "allowAsIn", "nextHop"]),
+    Row(FRRNodeState.self), Row(BGPSessionState.self),
     Row(FRRK8sConfiguration.self),
   ]
 
@@ -48,7 +50,9 @@ import Testing
     var inSchema: Set<String> = []
     Self.collectFields(
       of: try #require(version["schema"]?["openAPIV3Schema"]), at: "", into: &inSchema)
-    inSchema.subtract(row.schemaOnlyFields)
+    inSchema = inSchema.filter { field in
+      !row.schemaOnlyFields.contains { field.contains(".\($0)") }
+    }
     let inType = try row.fields()
     let free = inType.filter { $0.hasSuffix(": any") }.map { $0.dropLast(5) }
     inSchema = inSchema.filter { field in
@@ -133,7 +137,7 @@ import Testing
     for (path, schema) in try Self.fields(of: row.resource.plural) {
       let description = schema["description"]?.stringValue ?? ""
       #expect(description.first?.isUppercase == true && description.hasSuffix("."), "\(path)")
-      for value in schema["enum"]?.arrayValue?.compactMap(\.stringValue) ?? [] {
+      for value in schema["enum"]?.arrayValue?.compactMap(\.stringValue) ?? [] where value != "" {
         #expect(description.lowercased().contains(value.lowercased()), "\(path): \(value)")
       }
     }

@@ -93,11 +93,17 @@ extension FieldFilter {
                 "asn id vrf prefixes",
                 with: [
                   "imports": .fields("vrf"),
+                  "evpn": .fields(
+                    "advertiseVNIs advertiseSVI",
+                    with: [
+                      "l2vnis": .fields("vni rd importRTs exportRTs"),
+                      "l3vni": .fields("vni rd importRTs exportRTs advertisePrefixes"),
+                    ]),
                   "neighbors": .fields(
                     """
                     asn dynamicASN localASN address interface sourceaddress port holdTime keepaliveTime
                     connectTime ebgpMultiHop bfdProfile enableGracefulRestart dualStackAddressFamily
-                    disableMP
+                    disableMP addressFamilies allowAsIn
                     """,
                     with: [
                       "password": .hidden, "passwordSecret": .fields("name namespace"),
@@ -105,6 +111,8 @@ extension FieldFilter {
                         "allowed": .fields("prefixes mode"),
                         "withLocalPref": .fields("localPref prefixes"),
                         "withCommunity": .fields("community prefixes"),
+                        "withAsPathPrepend": .fields("asPathPrepend prefixes"),
+                        "nextHop": .fields("ipv4 ipv6"),
                       ]),
                       "toReceive": .fields(with: [
                         "allowed": .fields("mode", with: ["prefixes": .fields("prefix le ge")])

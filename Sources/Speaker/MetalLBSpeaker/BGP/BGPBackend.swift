@@ -38,12 +38,15 @@ protocol BGPBackend: Sendable {
   func shutDown(_ shutdown: BGPShutdownMode, within duration: Duration) async
   /// The parts of a valid configuration that are not applied on this node.
   var configurationProblems: [ConfigurationProblem] { get }
+  /// The settings of peers that have no effect on this node.
+  var configurationWarnings: [ConfigurationWarning] { get }
   /// Whether frr-k8s writes the `BGPSessionState` objects of this node.
   var writesSessionStates: Bool { get }
 }
 
 extension BGPBackend {
   var configurationProblems: [ConfigurationProblem] { [] }
+  var configurationWarnings: [ConfigurationWarning] { [] }
   var writesSessionStates: Bool { false }
   func acceptPartialRoutes() {}
 }

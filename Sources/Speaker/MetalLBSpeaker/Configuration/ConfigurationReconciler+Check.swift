@@ -36,6 +36,7 @@ extension ConfigurationReconciler {
   ///   can have different interfaces.
   /// - Another process uses the port that a peer needs.
   /// - A peer's password Secret is empty.
+  /// - frr-k8s discards a setting of a peer.
   /// - Replies cannot be sent through a gateway or a peer.
   ///
   /// The controller reports other likely mistakes once for the whole cluster.
@@ -85,12 +86,14 @@ extension ConfigurationReconciler {
       case .portInUse: "another process is using a port required by a BGPPeer"
       case .emptyPassword: "the password Secret of a BGPPeer is empty"
       case .noReturnPath: "a return path does not work on this node"
+      case .unsupportedByBackend: "frr-k8s discards a setting of a BGPPeer"
       default: "an advertisement lists interfaces that this node cannot announce on"
       }
     logger.warning(message, metadata: [LogKey.problem: "\(warning)"])
-    guard [.noInterface, .portInUse, .emptyPassword, .noReturnPath].contains(warning.reason) else {
-      return
-    }
+    let withEvents: [ConfigurationWarning.Reason] = [
+      .noInterface, .portInUse, .emptyPassword, .noReturnPath, .unsupportedByBackend,
+    ]
+    guard withEvents.contains(warning.reason) else { return }
     recorder.record(
       .warning, reason: warning.reason.rawValue, "\(warning)", on: warning.object.reference)
   }

@@ -20,6 +20,8 @@ protocol FRRInstance: Sendable {
   /// The informers that ``watches`` depend on.
   var backgroundServices: [any ServiceLifecycle.Service] { get }
   var watches: [Watch<FRRReconciler.Key>] { get }
+  /// The settings that were discarded from the last configuration, which otherwise took effect.
+  var discardedSettings: [ConfigurationWarning] { get }
 
   /// Returns the state of the sessions, or nil if it is unknown.
   func readSessions() async throws -> [FRRSessionState]?
@@ -32,4 +34,8 @@ protocol FRRInstance: Sendable {
 
   /// Removes this node's configuration from FRR. Called when MetalLB is uninstalled.
   func removeConfiguration() async throws
+}
+
+extension FRRInstance {
+  var discardedSettings: [ConfigurationWarning] { [] }
 }

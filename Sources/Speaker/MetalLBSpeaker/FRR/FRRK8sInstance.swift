@@ -27,6 +27,7 @@ final class FRRK8sInstance: FRRInstance {
     /// The last spec that was written, both as sent and as stored. The two can differ, because the API server adds
     /// defaults and prunes unknown fields.
     var lastWrite: (sent: FRRConfiguration.Spec, stored: FRRConfiguration.Spec?)?
+    var discardedSettings: [ConfigurationWarning] = []
     var rollbackPolicy = FRRK8sRollbackPolicy()
   }
 
@@ -91,6 +92,8 @@ final class FRRK8sInstance: FRRInstance {
     ]
   }
 
+  var discardedSettings: [ConfigurationWarning] { state.withLock { $0.discardedSettings } }
+
   func readSessions() async throws -> [FRRSessionState]? {
     // Before the informer has synced, the list of sessions may be incomplete.
     try await cancelWhenGracefulShutdown { [sessionStates] in try await sessionStates.waitForSync()
@@ -129,7 +132,15 @@ final class FRRK8sInstance: FRRInstance {
       $0.rollbackPolicy.chooseSpec(spec, current: current, errorMessage: error, now: now)
     }
     do {
-      if current != choice.spec { try await write(choice.spec, over: live) }
+      // Only another write shows whether frr-k8s has been upgraded. Until then, that write does not change the object.
+      if current != choice.spec || !discardedSettings.isEmpty {
+        let stored = try await write(choice.spec, over: live)
+        // A spec that has been rolled back does not belong to this configuration.
+        if choice.spec == spec {
+          let warnings = configuration.discardedFieldWarnings(sent: spec, stored: stored ?? spec)
+          state.withLock { $0.discardedSettings = warnings }
+        }
+      }
     } catch let error as KubernetesError {
       return try Self.outcome(of: error, namespace: configurationName.namespace)
     }
@@ -149,8 +160,10 @@ final class FRRK8sInstance: FRRInstance {
     state.withLock { $0.lastWrite.flatMap { $0.stored == live.spec ? $0.sent : nil } } ?? live.spec
   }
 
-  /// Creates the object, or updates an existing object with the same name.
-  private func write(_ spec: FRRConfiguration.Spec, over live: FRRConfiguration?) async throws {
+  /// Creates the object, or updates an existing object with the same name. Returns the spec as it was stored.
+  private func write(_ spec: FRRConfiguration.Spec, over live: FRRConfiguration?) async throws
+    -> FRRConfiguration.Spec?
+  {
     // The operator finds the object by this label.
     let labels = [StatusLabel.node: StatusLabel.value(ofNode: node)]
     let stored: FRRConfiguration
@@ -166,6 +179,7 @@ final class FRRK8sInstance: FRRInstance {
           spec: spec))
     }
     state.withLock { $0.lastWrite = (spec, stored.spec) }
+    return stored.spec
   }
 
   /// Converts a failed write to an outcome. The last accepted object remains in place.

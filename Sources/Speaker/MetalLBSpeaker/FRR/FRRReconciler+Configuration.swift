@@ -12,8 +12,8 @@ import Timekeeping
 
 /// Applies the configuration to FRR and reports the outcome.
 extension FRRReconciler {
-  /// The retry interval for a rejected configuration. A retry can succeed, because the rejection may have been caused
-  /// by an object that the speaker does not manage.
+  /// The retry interval for a rejected configuration or a discarded setting. A retry can succeed, because the cause
+  /// may be an object that the speaker does not manage.
   private static let rejectionRetryInterval = Duration.seconds(30)
   /// How long to wait for FRR to start before reporting it as unresponsive.
   private static let startupTimeout = Duration.seconds(30)
@@ -57,7 +57,8 @@ extension FRRReconciler {
       identifier: snapshot.routerID, announcements: routes.values.flatMap { $0 }, extras: extras,
       inherited: inherited)
     let isNew = configuration != snapshot.appliedConfiguration
-    let outcome = isNew ? try await frr.apply(configuration) : .applied
+    let isDue = isNew || !snapshot.warnings.isEmpty
+    let outcome = isDue ? try await frr.apply(configuration) : .applied
     let now = time.now
     state.withLock { $0.lastApplyTime = now }
 
@@ -77,8 +78,11 @@ extension FRRReconciler {
       }
       if isShuttingDown { shutdownComplete.open() }
       result =
-        (inherited?.content ?? .empty) == .empty
-        ? .done : .requeue(after: Self.inheritedRoutesInterval)
+        if (inherited?.content ?? .empty) != .empty {
+          .requeue(after: Self.inheritedRoutesInterval)
+        } else {
+          frr.discardedSettings.isEmpty ? .done : .requeue(after: Self.rejectionRetryInterval)
+        }
     case .rejected(let message):
       state.withLock { state in
         state.appliedRoutes.rollBack(now: now)
@@ -120,7 +124,7 @@ extension FRRReconciler {
     for source in affected { events.recordFailure(error, for: source.service) }
   }
 
-  /// Updates the list of configuration problems, and triggers a configuration check if it has changed.
+  /// Updates the configuration problems and warnings, and triggers a configuration check if they have changed.
   ///
   /// - Parameter unsupported: The parts that FRR's configuration cannot express.
   private func updateProblems(
@@ -150,8 +154,10 @@ extension FRRReconciler {
           ),
           consequence: .excluded, affectsPools: false))
     }
-    if state.withLock({ exchange(&$0.problems, with: problems) }) != problems {
-      core.configurationChecks.send(())
+    let warnings = frr.discardedSettings
+    let old = state.withLock {
+      (exchange(&$0.problems, with: problems), exchange(&$0.warnings, with: warnings))
     }
+    if old != (problems, warnings) { core.configurationChecks.send(()) }
   }
 }

@@ -52,6 +52,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
     var lastApplyTime: ContinuousClock.Instant?
     var unresponsiveSince: ContinuousClock.Instant?
     var problems: [ConfigurationProblem] = []
+    var warnings: [ConfigurationWarning] = []
     /// The last error, and the Services that have received an event about it.
     var reportedError: (message: String, services: Set<RouteSource>)?
 
@@ -139,6 +140,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   var writesSessionStates: Bool { frr.mode == .frrK8s }
   var peers: [PeerStatus] { state.withLock { $0.sessionTracker.peers } }
   var configurationProblems: [ConfigurationProblem] { state.withLock { $0.problems } }
+  var configurationWarnings: [ConfigurationWarning] { state.withLock { $0.warnings } }
 
   func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address) {
     // Omit the router ID with frr-k8s. Another FRRConfiguration may set one, and frr-k8s rejects all objects if the IDs
