@@ -8,7 +8,7 @@ import shutil
 import pytest
 import yaml
 
-from harness import NAMESPACE, ROOT
+from harness import NAMESPACE, ROOT, UPSTREAM
 from harness.commands import attempt, run
 from harness.installers import CHART, OPERATOR, environment, node_affinity, values_file
 from harness.releases import VERSION
@@ -206,6 +206,25 @@ def test_upstream_defaults_select_this_image_and_frr_k8s(render):
     assert has_policy("Fail")(result["ValidatingWebhookConfiguration"])
 
 
+@pytest.mark.upstream
+@pytest.mark.parametrize(
+    "directory",
+    ["chart", *(f"releases/{version}" for version in run(". hack/lib/versions; echo $EARLIER_UPSTREAM_VERSIONS").split())],
+)
+def test_the_unchanged_values_of_an_upstream_release_select_this_image_and_their_backend(render, directory):
+    values = yaml.safe_load((UPSTREAM / directory / "values.yaml").read_text())
+    result = render(values)
+    assert result["env"]["CONTROLLER_IMAGE"] == result["env"]["SPEAKER_IMAGE"] == IMAGE
+    frr_k8s, frr = values.get("frrk8s", {}).get("enabled"), values["speaker"]["frr"]["enabled"]
+    assert result["spec"].get("bgpBackend") == ("frr-k8s" if frr_k8s else "frr" if frr else None)
+
+
+@pytest.mark.upstream
+def test_the_unchanged_values_of_upstreams_subchart_change_nothing(render):
+    [subchart] = UPSTREAM.glob("chart/charts/frr-k8s-*.tgz")
+    assert render({"frr-k8s": yaml.safe_load(run(["helm", "show", "values", subchart]))}) == render({})
+
+
 def test_null_values_leave_the_spec_empty(render):
     assert render(dict.fromkeys(SUPPORTED))["spec"] == {}
 
@@ -224,6 +243,19 @@ def test_restrictions_that_the_chart_cannot_apply_fail_with_the_reason(render):
     # Upstream's guide for OpenShift clears these members.
     cleared = {"controller.securityContext": {"runAsUser": None, "fsGroup": None, "runAsNonRoot": True}}
     assert render(dict.fromkeys(RESTRICTIONS) | cleared) == render({})
+
+
+@pytest.mark.parametrize("group", ["speaker", "frr-k8s.frrk8s"])
+def test_frr_may_have_only_the_capabilities_that_the_operator_gives_it(group):
+    pods = yaml.safe_load_all(run("metallb render workloads -f samples/metallb-frr-k8s.yaml"))
+    [pod] = [
+        item["spec"]["template"]["spec"] for item in pods if (item["kind"], item["metadata"]["name"]) == ("DaemonSet", "frr-k8s")
+    ]
+    [context] = [container["securityContext"] for container in pod["containers"] if container["name"] == "frr"]
+    path = f"{group}.frr.securityContext"
+    run(TEMPLATE, input=values_file({path: context}))
+    context["capabilities"]["add"].remove("SYS_ADMIN")
+    assert path in attempt(TEMPLATE, values_file({path: context})).stderr
 
 
 def test_more_verbose_log_level_wins(render):

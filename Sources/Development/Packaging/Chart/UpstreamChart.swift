@@ -157,7 +157,7 @@ enum UpstreamChart {
         "speaker.updateStrategy", default: ["type": "RollingUpdate"],
         "the update strategy is always RollingUpdate"),
       .rejected(
-        "speaker.securityContext", default: [:], "the operator sets the required capabilities"),
+        "speaker.securityContext", default: [:], capabilitiesMessage),
       .rejected(
         "speaker.tolerateMaster", default: true, controlPlaneMessage
       ),
@@ -199,8 +199,7 @@ enum UpstreamChart {
     .ignored(
       "speaker.frr.secureMetricsPort", default: 9121,
       "metrics are always served over HTTPS on speaker.frr.metricsPort"),
-    .rejected(
-      "speaker.frr.securityContext", default: [:], "the operator sets the required capabilities"),
+    .rejected("speaker.frr.securityContext", default: frrSecurityContext, capabilitiesMessage),
     .ignored("speaker.frr.logLevel", default: "informational", "use speaker.logLevel instead"),
     .ignored("speaker.frr.tiniPath", default: "/sbin/tini", fixedPathMessage),
     .ignored("speaker.frr.dockerStartPath", default: "/usr/lib/frr/docker-start", fixedPathMessage),
@@ -213,11 +212,19 @@ enum UpstreamChart {
     .supported("frr-k8s.frrk8s.image.tag"),
     .supported("frr-k8s.frrk8s.frr.image.repository"),
     .supported("frr-k8s.frrk8s.frr.image.tag"),
+    .rejected(
+      "frr-k8s.frrk8s.frr.securityContext", default: frrSecurityContext, capabilitiesMessage),
     .rejected("frr-k8s.rbac.create", default: true, "RBAC objects are always created"),
     .rejected("frr-k8s.frrk8s.serviceAccount.create", default: true, accountsMessage),
     .rejected("frr-k8s.frrk8s.tolerateMaster", default: true, controlPlaneMessage),
   ]
 
+  private static let frrSecurityContext: JSONValue = [
+    "allowPrivilegeEscalation": false,
+    "capabilities": ["add": ["NET_ADMIN", "NET_RAW", "SYS_ADMIN", "NET_BIND_SERVICE"]],
+    "readOnlyRootFilesystem": true,
+  ]
+  private static let capabilitiesMessage = "the operator sets the required capabilities"
   private static let pullPolicyMessage =
     "the default Kubernetes pull policy for the image tag applies"
 
