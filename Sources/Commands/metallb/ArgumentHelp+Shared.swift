@@ -50,7 +50,7 @@ extension ArgumentHelp {
 
   static func tlsCipherSuites(variable: String? = nil) -> Self {
     Self(
-      "Comma-separated IANA names of TLS 1.2 cipher suites. Requires minimum version VersionTLS12."
+      "Comma-separated IANA names of TLS 1.2 cipher suites. Ignored unless the minimum version is VersionTLS12."
         + defaultValueSentence(variable), valueName: "suites")
   }
 

@@ -86,9 +86,9 @@ extension ServiceConvergence {
     recordRelease(of: listed, by: key, now: now)
     withholdListedAddresses(of: key)
     updateReplacement(after: outcome, context)
-    if decision.update != nil {
+    if let update = decision.update {
       records[key]?.isStatusStale = true
-      decision.events += service.metadata.deprecatedAnnotationKeys.map {
+      decision.events += update.metadata.deprecatedAnnotationKeys.map {
         ServiceEvent(
           .deprecatedAnnotation,
           "annotation \($0) is deprecated: use the prefix metallb.io instead of \(ServiceAnnotation.deprecatedPrefix)"

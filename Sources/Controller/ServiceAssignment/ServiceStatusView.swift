@@ -131,6 +131,8 @@ package struct ServiceStatusView: Sendable {
   {
     var annotations = service.metadata.annotations
     annotations[ServiceAnnotation.allocatedFromPool.key] = pool
+    // Upstream's controller wrote the deprecated key before 0.14.9.
+    if let key = ServiceAnnotation.allocatedFromPool.deprecatedKey { annotations[key] = nil }
     // The most recent addresses stay in the annotation after they are released. A change of the type is the exception,
     // because the Service would look like a restored one when it becomes a load balancer again.
     let last = (entries.isEmpty ? managedIngress : entries).compactMap(\.address)

@@ -19,7 +19,7 @@ package struct ServerTLSOptions: Sendable, Hashable {
   ///
   /// - Parameters:
   ///   - minimumVersion: `VersionTLS10` to `VersionTLS13`. Versions below 1.2 are treated as 1.2.
-  ///   - cipherSuites: Comma-separated IANA names. TLS 1.3 suites are always enabled; other suites require TLS 1.2.
+  ///   - cipherSuites: Comma-separated IANA names. TLS 1.3 suites are always enabled; other suites apply only to TLS 1.2.
   ///   - curvePreferences: Comma-separated numbers from the TLS Supported Groups registry.
   package init(
     minimumVersion: String, cipherSuites: String, curvePreferences: String
@@ -52,10 +52,7 @@ package struct ServerTLSOptions: Sendable, Hashable {
       }
       self.cipherSuites.append(suite)
     }
-    if !self.cipherSuites.isEmpty, self.minimumVersion == .tlsv13 {
-      problems.append(.cipherSuitesNeedTLS12)
-      self.cipherSuites = []
-    }
+    if self.minimumVersion == .tlsv13 { self.cipherSuites = [] }
     // If none of the listed TLS 1.2 suites is usable, disable TLS 1.2, because an empty list would enable the default
     // suites.
     if self.cipherSuites.isEmpty, !names.isEmpty { self.minimumVersion = .tlsv13 }
@@ -126,7 +123,6 @@ package struct ServerTLSOptions: Sendable, Hashable {
 package enum TLSOptionsError: Error, Hashable {
   case unknownVersion(String)
   case unknownCipherSuite(String)
-  case cipherSuitesNeedTLS12
   case unknownCurve(String)
   case duplicateCurve(UInt16)
 }
@@ -136,7 +132,7 @@ extension TLSOptionsError: CustomStringConvertible {
   package var flag: String {
     switch self {
     case .unknownVersion: "--tls-min-version"
-    case .unknownCipherSuite, .cipherSuitesNeedTLS12: "--tls-cipher-suites"
+    case .unknownCipherSuite: "--tls-cipher-suites"
     case .unknownCurve, .duplicateCurve: "--tls-curve-preferences"
     }
   }
@@ -147,8 +143,6 @@ extension TLSOptionsError: CustomStringConvertible {
       "\(flag): unsupported TLS version \"\(text)\": must be VersionTLS12 or VersionTLS13"
     case .unknownCipherSuite(let name):
       "\(flag): unsupported cipher suite \"\(name)\""
-    case .cipherSuitesNeedTLS12:
-      "\(flag) has no effect on TLS 1.3: remove it, or set --tls-min-version=VersionTLS12"
     case .unknownCurve(let text):
       "\(flag): unsupported curve ID \"\(text)\""
     case .duplicateCurve(let number):
