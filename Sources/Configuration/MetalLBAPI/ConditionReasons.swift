@@ -60,6 +60,8 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case priorityClassRejected = "PriorityClassRejected"
   /// Admission rejects the speakers' NET_ADMIN capability, which only the default failover settings need.
   case netAdminRejected = "NetAdminRejected"
+  /// Admission rejects the speakers' NET_BIND_SERVICE capability, which only incoming BGP connections need.
+  case netBindServiceRejected = "NetBindServiceRejected"
   /// Some nodes have no host rules despite `icmpReplies`, or the speakers lack NET_ADMIN despite `connections: Handover`.
   case hostRulesOff = "HostRulesOff"
   /// A field of the MetalLB resource has no effect, typically because it belongs to another BGP backend.
@@ -71,7 +73,7 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
 
   /// Whether a `PlatformSupported` condition with this reason reports no problem, even if it has a message.
   package var isInformational: Bool {
-    [.supported, .supportedWithAdvice, .netAdminRejected].contains(self)
+    [.supported, .supportedWithAdvice, .netAdminRejected, .netBindServiceRejected].contains(self)
   }
 }
 

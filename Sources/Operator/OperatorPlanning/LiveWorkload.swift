@@ -73,8 +73,12 @@ struct LiveWorkload: Sendable, Hashable {
     createdCount > 0 && (!isGenerationObserved || updatedCount < createdCount)
   }
 
-  /// The reason why the speakers were rendered without NET_ADMIN, if any.
-  var netAdminRejection: String? { metadata.annotations[DaemonSet.netAdminRejectionAnnotation] }
+  /// The optional capabilities that the speakers were rendered without.
+  var capabilityRejections: CapabilityRejections {
+    OptionalCapability.allCases.reduce(into: [:]) {
+      $0[$1] = metadata.annotations[$1.rejectionAnnotation]
+    }
+  }
 
   /// Whether the default priority class and resource requests were admitted when the workload was rendered.
   var priorityAdmission: PriorityAdmission {

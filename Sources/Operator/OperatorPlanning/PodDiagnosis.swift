@@ -174,11 +174,28 @@ package struct PodDiagnosis: Sendable {
       return ["label namespace \(namespace) with pod-security.kubernetes.io/enforce=privileged"]
     }
     guard message.isSCCDenial else { return [] }
+    if let remedy = capabilityRemedy(forSCCDenial: reason) { return [remedy] }
     let reinstall =
       "install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
     guard let pod = workload.template?.spec, pod.hostNetwork == true else { return [reinstall] }
     let grant =
       "oc adm policy add-scc-to-user privileged -n \(namespace) -z \(pod.serviceAccountName ?? "")"
     return [reinstall, "to keep the Kubernetes manifest, run \"\(grant)\""]
+  }
+
+  /// Names the capabilities to add to the SCC that comes closest to admitting a Pod, if that SCC lacks nothing else.
+  /// OpenShift's message lists every violation of every SCC that the Pod may use.
+  private static func capabilityRemedy(forSCCDenial reason: String) -> String? {
+    let violations = reason.matches(
+      of: /provider ([\w.-]+): \S+ (?:Invalid value: "(\w+)": capability may not be added)?/)
+    var candidates: [(scc: Substring, lacking: [Substring])] = []
+    for (scc, matches) in Dictionary(grouping: violations, by: { $0.output.1 }) {
+      let lacking = matches.compactMap { $0.output.2 }
+      if lacking.count == matches.count { candidates.append((scc, Set(lacking).sorted())) }
+    }
+    let closest = candidates.min { ($0.lacking.count, $0.scc) < ($1.lacking.count, $1.scc) }
+    return closest.map {
+      "add \($0.lacking.joined(separator: " and ")) to allowedCapabilities of SCC \($0.scc)"
+    }
   }
 }

@@ -1,4 +1,5 @@
 import KubernetesAPI
+import OperatorRendering
 
 /// The state that one ``Reconciliation`` passes to the next. It is lost when the operator restarts.
 package struct ReconcileHistory: Sendable {
@@ -6,8 +7,8 @@ package struct ReconcileHistory: Sendable {
   var clusterOwner: OwnerReference?
   var progressDeadline: ProgressDeadline?
   var podDiagnosis = PodDiagnosis()
-  /// The time since which every dry run has admitted the NET_ADMIN capability that the speakers lack.
-  var netAdminAdmittedSince: ContinuousClock.Instant?
+  /// The time since which every dry run has admitted a capability that the speakers lack.
+  var capabilitiesAdmittedSince: [OptionalCapability: ContinuousClock.Instant] = [:]
   /// The ServiceAccount UID of each workload, as of the last check that found no stale Pods.
   var checkedAccountUIDs: [String: String] = [:]
   /// The time of the last change to the TLS settings for which the webhook servers have been restarted.

@@ -17,7 +17,7 @@ extension Reconciliation {
       platform: PlatformSupport(
         snapshot.platformInfo, loadBalancerClass: metalLB.spec?.loadBalancerClass,
         rejections: snapshot.priorityClassRejections,
-        netAdminRejection: snapshot.workload(ComponentName.speaker)?.netAdminRejection,
+        capabilityRejections: snapshot.workload(ComponentName.speaker)?.capabilityRejections ?? [:],
         extensions: metalLB.spec?.extensions, hostRulesFailures: reports.hostRulesFailures,
         contestedServices: reports.contestedServices, fieldWarnings: fieldWarnings),
       isPlatformKnown: snapshot.isPlatformKnown)

@@ -53,9 +53,9 @@ extension Reconciliation {
       input.managesSCC = false
       rendered = try Workloads.render(input)
     }
-    input.netAdminRejection = try await netAdminRejection(
+    input.capabilityRejections = try await capabilityRejections(
       for: input, rendered: rendered, runningSpeakers: running)
-    if input.netAdminRejection != nil {
+    if !input.capabilityRejections.isEmpty {
       rendered = try Workloads.render(input)
       // Poll, because the operator does not watch admission rules.
       requeue(after: pollInterval * 6)

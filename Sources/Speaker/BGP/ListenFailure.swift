@@ -5,6 +5,8 @@ package enum ListenFailure: Hashable, Sendable {
   case portInUse(UInt16)
   /// The VRF does not exist. The speaker listens as soon as it appears.
   case noDevice(String)
+  /// The port is privileged, and the process lacks the NET_BIND_SERVICE capability.
+  case notPermitted(UInt16)
   case system(String)
 }
 
@@ -13,6 +15,7 @@ extension ListenFailure: CustomStringConvertible {
     switch self {
     case .portInUse(let port): "TCP port \(port) is in use by another process"
     case .noDevice(let name): "the VRF \(name) does not exist"
+    case .notPermitted(let port): "listening on TCP port \(port) is not permitted"
     case .system(let text): text
     }
   }

@@ -136,6 +136,8 @@ extension BGPEventLoop {
     let failure: ListenFailure =
       if (error as? IOError)?.errnoCode == EADDRINUSE {
         .portInUse(port)
+      } else if (error as? IOError)?.errnoCode == EACCES {
+        .notPermitted(port)
       } else if let device, (error as? LinuxError)?.code == ENODEV {
         .noDevice(device)
       } else {

@@ -90,6 +90,10 @@ import Testing
       "Records why the API server rejected the `NET_ADMIN` capability of the speakers."
     ),
     (
+      "metallb.io/net-bind-service-rejected", "on the speaker DaemonSet",
+      "Records why the API server rejected the `NET_BIND_SERVICE` capability of the speakers."
+    ),
+    (
       "metallb.io/priority-class-rejected", "on the operator's DaemonSets and Deployments",
       "Records why the API server rejected the default priority class of the Pods."
     ),
@@ -182,7 +186,8 @@ import Testing
     page.add(
       """
       The following names still work, but cause a `deprecatedAnnotation` event. To migrate, replace the prefix with \
-      `metallb.io`. If a Service has both names, the `metallb.io` annotation takes precedence.
+      `metallb.io`. If a Service has both names, the `metallb.io` annotation takes precedence. The controller itself \
+      replaces `ip-allocated-from-pool`, without an event.
       """)
     page.add(
       ServiceAnnotation.allCases.compactMap(\.deprecatedKey).map { "- `\($0)`" }.joined(

@@ -35,7 +35,7 @@ import Testing
           ),
           (
             "UPSTREAM_IMAGES", nil,
-            "Set to `true` if the controller and speaker images are builds of upstream MetalLB, which must be version 0.16 or later. The operator then ignores `failedNodePods` and `speakerGratuitousARPInterval`, and does not pull the speaker image before an upgrade. The names of the images have no effect."
+            "Set to `true` if the controller and speaker images are builds of upstream MetalLB, which must be version 0.16 or later. The operator then ignores `failedNodePods`, and does not pull the speaker image before an upgrade. It also ignores `speakerGratuitousARPInterval` unless the tag of the speaker image is `v0.16.2` or a later version. The name of an image does not replace this variable."
           ),
         ]
       ),

@@ -284,7 +284,7 @@ enum ReasonDescriptions {
     case .differentOwnership:
       "Two L2Advertisements for the same Services differ in `placement`, `addressResolution`, or `floatingIPHook`."
     case .unsupportedByBackend:
-      "A field has no effect with the selected BGP backend."
+      "A field has no effect with the selected BGP backend, or the installed frr-k8s is too old for it."
     case .ignoredField:
       "A field of a BGPPeer has no effect, such as a `passwordSecret.namespace` that is not the MetalLB namespace."
     case .unknownValue:
@@ -473,6 +473,11 @@ enum ReasonDescriptions {
       (
         .platformSupported,
         "Admission rejects the `NET_ADMIN` capability, so the speakers run without it, as with `connections: Reset`. The operator adds the capability once it has been allowed for five minutes."
+      )
+    case .netBindServiceRejected:
+      (
+        .platformSupported,
+        "Admission rejects the `NET_BIND_SERVICE` capability, so the speakers run without it. That matters only for peers with `connectionMode: ActiveAndPassive`. The operator adds the capability once it has been allowed for five minutes."
       )
     case .lowMemoryLimit:
       (

@@ -233,7 +233,7 @@ import Testing
 
   @Test func `A rejected NET_ADMIN capability does not hide a problem`() {
     let support = PlatformSupport(
-      PlatformInfo(), netAdminRejection: "denied",
+      PlatformInfo(), capabilityRejections: [.netAdmin: "denied"],
       fieldWarnings: [.init(reason: .ignoredField, message: "spec.image has no effect")])
     #expect(support.reason == .ignoredField && support.message.contains("denied"))
   }

@@ -147,6 +147,22 @@ import Testing
     }
   }
 
+  @Test(arguments: [BGPBackend.native, .frrK8sExternal])
+  func `An SCC with only NET_RAW admits the Pods without their optional capabilities`(
+    backend: BGPBackend
+  ) throws {
+    var input = try Self.input(backend, [])
+    input.managesSCC = false
+    for capability in input.optionalCapabilities { input.capabilityRejections[capability] = "no" }
+    var cluster = cluster
+    cluster.constraintsByName["metallb-speaker"]?.allowedCapabilities = ["NET_RAW"]
+    let templates = try Self.podTemplates(in: Workloads.render(input))
+    #expect(templates.keys.sorted() == ["controller", "speaker", "speaker-image"])
+    for (name, template) in templates {
+      #expect(SCCAdmission.canStart(try cluster.admit(template).pod), "\(name)")
+    }
+  }
+
   @Test(arguments: BGPBackend.allCases)
   func `Every Pod keeps its SCC if its account may also use anyuid`(backend: BGPBackend) throws {
     let objects = try Workloads.render(Self.input(backend, []))

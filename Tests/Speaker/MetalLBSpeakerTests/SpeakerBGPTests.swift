@@ -202,6 +202,7 @@ import Timekeeping
 
   @Test(arguments: [
     (ListenFailure.portInUse(179), "stop that process"), (.noDevice("red"), "create the VRF"),
+    (.notPermitted(179), "allow the NET_BIND_SERVICE capability"),
   ])
   func `A failure to listen is reported in the ConfigurationState while it lasts`(
     failure: ListenFailure, fix: String

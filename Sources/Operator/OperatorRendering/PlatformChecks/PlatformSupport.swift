@@ -34,14 +34,14 @@ extension PlatformSupport {
   ///   - loadBalancerClass: The class in the MetalLB resource. If it is set, MetalLB does not conflict with controllers
   ///     that handle only Services without a class.
   ///   - rejections: The reasons why default priority classes were rejected, keyed by component name.
-  ///   - netAdminRejection: The reason why the speakers run without NET_ADMIN.
+  ///   - capabilityRejections: The optional capabilities that the speakers run without.
   ///   - extensions: The extensions in the MetalLB resource.
   ///   - hostRulesFailures: The reasons why nodes cannot use nftables rules. Ignored without `icmpReplies`.
   ///   - contestedServices: The Services whose status another controller keeps overwriting.
   ///   - fieldWarnings: The warnings about fields of the MetalLB resource.
   package init(
     _ platformInfo: PlatformInfo, loadBalancerClass: String? = nil,
-    rejections: [String: String] = [:], netAdminRejection: String? = nil,
+    rejections: [String: String] = [:], capabilityRejections: CapabilityRejections = [:],
     extensions: MetalLB.Extensions? = nil, hostRulesFailures: [String] = [],
     contestedServices: [ConfigurationState.ContestedService] = [],
     fieldWarnings: [MetalLBValidation.Warning] = []
@@ -60,8 +60,8 @@ extension PlatformSupport {
         for: contestedServices, namesServices: false)
       findings.append(Finding(status: .unsupported, reason: .statusOverwritten, message: text))
     }
-    if let netAdminRejection {
-      findings.append(Self.netAdminFinding(netAdminRejection, extensions: extensions))
+    if !capabilityRejections.isEmpty {
+      findings.append(Self.capabilityFinding(capabilityRejections, extensions: extensions))
     }
     findings += fieldWarnings.map {
       Finding(status: .supported, reason: $0.reason, message: $0.message)
@@ -92,17 +92,34 @@ extension PlatformSupport {
         """)
   }
 
-  private static func netAdminFinding(_ rejection: String, extensions: MetalLB.Extensions?)
-    -> Finding
-  {
-    Finding(
+  /// The API server's reasons come last, because a single reason can exceed an event's length.
+  private static func capabilityFinding(
+    _ rejections: CapabilityRejections, extensions: MetalLB.Extensions?
+  ) -> Finding {
+    let rejected = OptionalCapability.allCases.filter { rejections[$0] != nil }
+    let names = rejected.map(\.rawValue).joined(separator: " and ")
+    let consequences: [String] = rejected.map {
+      switch $0 {
+      case .netAdmin:
+        """
+        without NET_ADMIN, they neither hand over open connections nor avoid the Pods of a failed \
+        node: allow it, or set spec.extensions.failover.connections to Reset
+        """
+      case .netBindService:
+        """
+        without NET_BIND_SERVICE, they cannot accept BGP connections: allow it if a BGPPeer sets \
+        spec.extensions.connectionMode to ActiveAndPassive
+        """
+      }
+    }
+    let details = rejected.map { "\($0.rawValue) was rejected with: \(rejections[$0] ?? "")" }
+    let netAdminReason: MetalLBReason =
+      extensions?.requestsConnectionHandover == true ? .hostRulesOff : .netAdminRejected
+    return Finding(
       status: .supported,
-      reason: extensions?.requestsConnectionHandover == true ? .hostRulesOff : .netAdminRejected,
-      message: """
-        the speakers run without the NET_ADMIN capability, so they neither hand over open connections \
-        nor avoid the Pods of a failed node; allow the capability for the speakers, or set \
-        spec.extensions.failover.connections to Reset; admission rejected it: \(rejection)
-        """)
+      reason: rejections[.netAdmin] == nil ? .netBindServiceRejected : netAdminReason,
+      message: (["admission rejects \(names) for the speakers"] + consequences + details)
+        .joined(separator: "; "))
   }
 
   private static func hostRulesFinding(_ failures: [String]) -> Finding {

@@ -73,6 +73,13 @@ package struct OperatorEnvironment: Sendable, Hashable {
     /// Whether the images accept `--health-probe-port`, which upstream added in 0.16.1.
     var hasProbePort: Bool { !(areUpstreamImages && speaker.tag == "v0.16.0") }
 
+    /// Whether the speaker is known to accept `--gratuitous-arp-interval`, which upstream added in 0.16.2.
+    var hasGratuitousARPInterval: Bool {
+      guard areUpstreamImages else { return true }
+      let version = speaker.tag.flatMap { SemanticVersion(String($0.trimmingPrefix("v"))) }
+      return version.map { $0 >= SemanticVersion(0, 16, 2) } ?? false
+    }
+
     /// The configured FRR image, or the default image if none is configured.
     package var effectiveFRRImage: String {
       frr?.description ?? OperatorEnvironment.defaultFRRImage

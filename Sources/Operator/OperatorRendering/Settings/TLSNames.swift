@@ -15,8 +15,12 @@ enum TLSNames {
     "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305", "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305",
   ])
 
-  /// TLS Supported Groups: P-256, P-384, P-521, X25519, and the hybrids with ML-KEM.
-  static let curves: Set<UInt16> = [23, 24, 25, 29, 4587, 4588, 4589]
+  /// The numbers in the TLS Supported Groups registry, keyed by the names in OpenShift's profiles.
+  static let curvesByName: [String: UInt16] = [
+    "secp256r1": 23, "secp384r1": 24, "secp521r1": 25, "X25519": 29, "SecP256r1MLKEM768": 4587,
+    "X25519MLKEM768": 4588, "SecP384r1MLKEM1024": 4589,
+  ]
+  static let curves = Set(curvesByName.values)
 
   /// Returns the IANA name of a cipher suite from an OpenShift TLS profile, or `nil` if Go and BoringSSL do not
   /// support the suite. For example, profiles list finite-field Diffie-Hellman suites for use by other servers.
@@ -49,8 +53,8 @@ enum TLSNames {
 extension OperatorEnvironment.TLSOptions {
   /// The options, adjusted to values that the servers support. An unsupported value keeps a server from starting.
   ///
-  /// Neither our servers nor upstream's accept a minimum version below TLS 1.2. They also reject a cipher suite list
-  /// if only TLS 1.3 is enabled, because TLS 1.3 suites are not configurable.
+  /// Neither our servers nor upstream's accept a minimum version below TLS 1.2. Upstream's servers before 0.16.2 also
+  /// reject a cipher suite list if only TLS 1.3 is enabled, because TLS 1.3 suites are not configurable.
   package var normalizedForServers: Self {
     var options = self
     switch minVersion {

@@ -11,8 +11,8 @@ package enum TLSProfile {
     isNamespaced: false)
   package static let objectName = "cluster"
 
-  /// Returns the server TLS options for an `APIServer` object. The choice of curves is left to each server. A missing
-  /// or unknown profile type is treated as `Intermediate`.
+  /// Returns the server TLS options for an `APIServer` object. A missing or unknown profile type is treated as
+  /// `Intermediate`. A custom profile without groups leaves their choice to each server.
   package static func options(_ object: JSONValue) -> OperatorEnvironment.TLSOptions {
     let profile = object[path: ["spec", "tlsSecurityProfile"]]
     switch profile?["type"]?.stringValue {
@@ -21,23 +21,28 @@ package enum TLSProfile {
     case "Custom":
       let custom = profile?["custom"]
       let ciphers = custom?["ciphers"]?.arrayValue?.compactMap(\.stringValue) ?? []
+      let groups = custom?["groups"]?.arrayValue?.compactMap(\.stringValue) ?? []
       return options(
-        ciphers: ciphers, minVersion: custom?["minTLSVersion"]?.stringValue ?? "VersionTLS12")
+        ciphers: ciphers, groups: groups,
+        minVersion: custom?["minTLSVersion"]?.stringValue ?? "VersionTLS12")
     default: return options(ciphers: intermediateCipherSuites, minVersion: "VersionTLS12")
     }
   }
 
   private static func options(
-    ciphers: [String], minVersion: String
+    ciphers: [String], groups: [String] = predefinedGroups, minVersion: String
   ) -> OperatorEnvironment.TLSOptions {
     var options = OperatorEnvironment.TLSOptions()
     options.cipherSuites = ciphers.compactMap(TLSNames.ianaName).joined(separator: ",")
+    options.curvePreferences =
+      groups.compactMap { TLSNames.curvesByName[$0]?.description }.joined(separator: ",")
     options.minVersion = minVersion
     return options
   }
 
   // These lists come from OpenShift's API reference and omit the cipher suites that our servers do not support.
 
+  private static let predefinedGroups = ["X25519MLKEM768", "X25519", "secp256r1", "secp384r1"]
   private static let intermediateCipherSuites =
     TLSNames.tls13CipherSuites + [
       "ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-RSA-AES128-GCM-SHA256",

@@ -177,6 +177,8 @@ package struct WorkloadTakeover: Sendable {
 
   /// Adds an option to ``suggestedSpec``. Returns `nil` if the MetalLB resource already sets the option.
   private mutating func preserve(option name: String, value: String) -> LostSetting.Remediation? {
+    // Port 0 disables the metrics endpoint, which the operator always enables.
+    if name == "--port", value == "0" { return .unsupported }
     if let variable = Self.operatorVariablesByFlag[name] {
       return .variable(variable, value: value)
     }

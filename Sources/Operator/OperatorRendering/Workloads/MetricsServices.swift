@@ -12,8 +12,7 @@ enum MetricsServices {
   }
 
   private static func service(_ target: MetricsTarget, _ input: RenderingInput) -> Service {
-    var annotations = ["prometheus.io/scrape": "true"]
-    if target != .frrK8s { annotations["prometheus.io/scheme"] = "https" }
+    var annotations: [String: String] = [:]
     if target.hasIssuedCertificate(input) {
       annotations[OpenShiftAnnotation.servingCertificate] = target.certificateSecretName
     }

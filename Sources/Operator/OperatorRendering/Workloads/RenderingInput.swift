@@ -22,8 +22,8 @@ package struct RenderingInput: Sendable, Hashable {
   /// The Linux capabilities of the speaker Pods that still use an earlier template. The SecurityContextConstraints
   /// continue to allow these capabilities.
   package var capabilitiesInUse: Set<String> = []
-  /// The API server's reason for rejecting speakers that have the NET_ADMIN capability, or `nil` if it admits them.
-  package var netAdminRejection: String?
+  /// The optional capabilities that the speakers do not get.
+  package var capabilityRejections: CapabilityRejections = [:]
   /// Whether the operator may create the speakers' SecurityContextConstraints on OpenShift. If not, admission chooses among
   /// the constraints that an administrator has granted to the speakers.
   package var managesSCC = true
@@ -67,11 +67,16 @@ package struct RenderingInput: Sendable, Hashable {
   /// The SCC that the speakers' Pods require on OpenShift, if any.
   var speakerSCC: String? { managesSCC ? ObjectName.speakerSecurityContextConstraints : nil }
 
-  /// Whether the speakers use NET_ADMIN, but can also run without it. Upstream's speaker has no use for the capability.
-  package var hasOptionalNetAdmin: Bool {
+  /// The capabilities that the speakers use with these settings, but can also run without.
+  package var optionalCapabilities: [OptionalCapability] {
+    guard runsSpeakers, !environment.images.areUpstreamImages else { return [] }
     let extensions = spec.extensions ?? .init()
-    return runsSpeakers && extensions.hasConnectionHandover && !extensions.requiresNftables
-      && !environment.images.areUpstreamImages
+    return OptionalCapability.allCases.filter {
+      switch $0 {
+      case .netAdmin: extensions.hasConnectionHandover && !extensions.requiresNftables
+      case .netBindService: backend == .native
+      }
+    }
   }
 
   /// Whether the speakers' Pods contain FRR.

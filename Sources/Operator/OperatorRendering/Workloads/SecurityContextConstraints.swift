@@ -18,11 +18,11 @@ package enum SecurityContextConstraints {
   /// switch to its own user. The role of the speaker's service account permits the use of these constraints.
   ///
   /// The constraints also allow ``RenderingInput/capabilitiesInUse``, because OpenShift would otherwise reject a
-  /// speaker Pod that is recreated from an earlier template. They allow NET_ADMIN even while another policy rejects it,
-  /// so that a dry run can detect the end of that rejection.
+  /// speaker Pod that is recreated from an earlier template. They allow an optional capability even while another policy
+  /// rejects it, so that a dry run can detect the end of that rejection.
   static func speaker(_ input: RenderingInput) -> RenderedObject {
     var input = input
-    input.netAdminRejection = nil
+    input.capabilityRejections = [:]
     let needed =
       input.runsFRRInSpeaker ? FRRContainers.capabilities : SpeakerDaemonSet.capabilities(input)
     // Keep only capabilities that a speaker can need, so that users cannot gain others by editing the DaemonSet.

@@ -1,4 +1,4 @@
-package import KubernetesAPI
+import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
@@ -39,7 +39,9 @@ enum SpeakerDaemonSet {
     if input.environment.images.areUpstreamImages {
       metadata.annotations[DaemonSet.upstreamImageAnnotation] = "true"
     }
-    metadata.annotations[DaemonSet.netAdminRejectionAnnotation] = input.netAdminRejection
+    for (capability, reason) in input.capabilityRejections {
+      metadata.annotations[capability.rejectionAnnotation] = reason
+    }
     if input.exemptsControlPlane == nil {
       metadata.annotations[DaemonSet.pendingExemptionAnnotation] = "true"
     }
@@ -79,9 +81,8 @@ enum SpeakerDaemonSet {
     return container
   }
 
-  /// Returns no flag for upstream's images, because upstream 0.16 does not have it.
   private static func gratuitousARPArguments(_ input: RenderingInput) -> [String] {
-    guard !input.environment.images.areUpstreamImages,
+    guard input.environment.images.hasGratuitousARPInterval,
       let interval = input.spec.speakerGratuitousARPInterval.flatMap({ Duration(goDuration: $0) }),
       interval > .zero
     else { return [] }
@@ -117,11 +118,9 @@ enum SpeakerDaemonSet {
   /// backend, SYS_NICE for real-time BFD, and NET_ADMIN for nftables. The container does not declare port 179, because a
   /// speaker must also run on nodes where another process uses that port.
   static func capabilities(_ input: RenderingInput) -> [String] {
-    let isNative = input.backend == .native
-    let hasNetAdmin =
-      input.spec.extensions?.requiresNftables == true
-      || input.hasOptionalNetAdmin && input.netAdminRejection == nil
-    return (hasNetAdmin ? ["NET_ADMIN"] : []) + (isNative ? ["NET_BIND_SERVICE"] : [])
+    let admitted = input.optionalCapabilities.filter { input.capabilityRejections[$0] == nil }
+    return (input.spec.extensions?.requiresNftables == true ? ["NET_ADMIN"] : [])
+      + admitted.map(\.rawValue)
       + ["NET_RAW"] + (usesRealTimeBFD(input) ? ["SYS_NICE"] : [])
   }
 
@@ -166,7 +165,7 @@ enum SpeakerDaemonSet {
         secret: .init(secretName: ObjectName.memberlistSecret, defaultMode: 0o644)),
       Volume(
         name: "metallb-excludel2",
-        configMap: .init(name: ObjectName.excludedInterfacesConfigMap, defaultMode: 0o400)),
+        configMap: .init(name: ObjectName.excludedInterfacesConfigMap, defaultMode: 0o444)),
       Volume(
         name: "memberlist-config",
         configMap: .init(name: ObjectName.memberlistConfigMap, optional: true)),
@@ -175,8 +174,6 @@ enum SpeakerDaemonSet {
 }
 
 extension DaemonSet {
-  /// The annotation that records why the speakers lack NET_ADMIN. It preserves the result across operator restarts.
-  package static let netAdminRejectionAnnotation = "metallb.io/net-admin-rejected"
   /// The annotation that is present until the operator has read the nodes and decided on ``exemptsControlPlane``.
   package static let pendingExemptionAnnotation = "metallb.io/exemption-pending"
 

@@ -96,6 +96,7 @@ extension BGPReconciler {
           switch problem {
           case .portInUse: "stop that process and restart the speaker"
           case .noDevice: "create the VRF"
+          case .notPermitted: "allow the NET_BIND_SERVICE capability for the speakers"
           case .system: "correct the cause and restart the speaker"
           }
         warn(
@@ -109,6 +110,6 @@ extension BGPReconciler {
         )
       }
     }
-    return warnings + peers.compactMap(\.emptyPasswordWarning)
+    return warnings + peers.compactMap(\.emptyPasswordWarning) + backend.configurationWarnings
   }
 }

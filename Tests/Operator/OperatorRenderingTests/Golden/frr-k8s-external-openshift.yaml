@@ -254,8 +254,6 @@ metadata:
     name: controller-monitor-service
     metallb.io/inventory: metallb-system
   annotations:
-    prometheus.io/scheme: https
-    prometheus.io/scrape: "true"
     service.beta.openshift.io/serving-cert-secret-name: controller-certs-secret
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -289,8 +287,6 @@ metadata:
     name: speaker-monitor-service
     metallb.io/inventory: metallb-system
   annotations:
-    prometheus.io/scheme: https
-    prometheus.io/scrape: "true"
     service.beta.openshift.io/serving-cert-secret-name: speaker-certs-secret
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -468,7 +464,7 @@ spec:
       - name: metallb-excludel2
         configMap:
           name: metallb-excludel2
-          defaultMode: 256
+          defaultMode: 292
       - name: memberlist-config
         configMap:
           name: metallb-memberlist-config

@@ -346,8 +346,6 @@ metadata:
     name: controller-monitor-service
     metallb.io/inventory: metallb-system
   annotations:
-    prometheus.io/scheme: https
-    prometheus.io/scrape: "true"
     service.beta.openshift.io/serving-cert-secret-name: controller-certs-secret
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -381,8 +379,6 @@ metadata:
     name: speaker-monitor-service
     metallb.io/inventory: metallb-system
   annotations:
-    prometheus.io/scheme: https
-    prometheus.io/scrape: "true"
     service.beta.openshift.io/serving-cert-secret-name: speaker-certs-secret
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -416,7 +412,6 @@ metadata:
     name: frr-k8s-monitor-service
     metallb.io/inventory: metallb-system
   annotations:
-    prometheus.io/scrape: "true"
     service.beta.openshift.io/serving-cert-secret-name: frr-k8s-certs-secret
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -1019,7 +1014,7 @@ spec:
       - name: metallb-excludel2
         configMap:
           name: metallb-excludel2
-          defaultMode: 256
+          defaultMode: 292
       - name: memberlist-config
         configMap:
           name: metallb-memberlist-config

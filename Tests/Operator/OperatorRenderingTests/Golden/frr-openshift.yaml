@@ -324,8 +324,6 @@ metadata:
     name: controller-monitor-service
     metallb.io/inventory: metallb-system
   annotations:
-    prometheus.io/scheme: https
-    prometheus.io/scrape: "true"
     service.beta.openshift.io/serving-cert-secret-name: controller-certs-secret
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -359,8 +357,6 @@ metadata:
     name: speaker-monitor-service
     metallb.io/inventory: metallb-system
   annotations:
-    prometheus.io/scheme: https
-    prometheus.io/scrape: "true"
     service.beta.openshift.io/serving-cert-secret-name: speaker-certs-secret
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -681,7 +677,7 @@ spec:
       - name: metallb-excludel2
         configMap:
           name: metallb-excludel2
-          defaultMode: 256
+          defaultMode: 292
       - name: memberlist-config
         configMap:
           name: metallb-memberlist-config
