@@ -27,7 +27,7 @@ struct GossipArguments: ParsableArguments {
     help: .init(
       """
       Directory that contains the gossip encryption key in a file named 'secretkey'. Additional keys \
-      (secretkey.1, secretkey.2, ...) are used only for decryption during key rotation. \
+      (secretkey.1, secretkey.2, ...) are for key rotation, and are used only with speakers that encrypt with them. \
       Defaults to $METALLB_ML_SECRET_KEY_PATH.
       """,
       valueName: "directory"))

@@ -82,6 +82,12 @@ extension MembershipStateMachine {
     case unexpectedMessage
     /// The named member uses protocol versions that other members do not support.
     case incompatible(member: String, ProtocolVersions)
+
+    /// Whether the peer responded with an unknown key, or only one side uses encryption.
+    var isKeyMismatch: Bool {
+      guard case .undecodable(let error) = self else { return false }
+      return [.notDecryptable, .notEncrypted, .noKey].contains(error)
+    }
   }
 
   /// The reason why a message had no effect.

@@ -72,7 +72,9 @@ extension MembershipStateMachine {
       do throws(WireError) {
         let decoded = try machine.format.decodeDatagram(datagram)
         machine.failureDetector.recordDatagram(from: sender, now: context.now)
+        context.sender = decoded.key.map { (address: sender, key: $0) }
         for message in decoded.messages { machine.handle(message, from: sender, &context) }
+        machine.recordSenderKey(context)
         if let error = decoded.errors.first { throw error }
       } catch {
         context.report(.ignored(.undecodable(error), from: sender))
@@ -118,10 +120,8 @@ extension MembershipStateMachine {
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     let payload = messages.count == 1 ? messages[0] : CompoundMessage.encode(messages)
-    let datagram = format.encodeDatagram(
-      payload, withChecksum: receiver?.versions.supportsChecksum ?? false,
-      using: &context.generator)
-    context.append(.send(datagram, to: address))
+    sendDatagram(
+      payload, to: address, withChecksum: receiver?.versions.supportsChecksum ?? false, &context)
   }
 
   private mutating func takeBroadcasts(reservingBytes length: Int) -> [[UInt8]] {

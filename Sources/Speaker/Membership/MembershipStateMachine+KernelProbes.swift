@@ -69,8 +69,7 @@ extension MembershipStateMachine {
   ) {
     var message = [MessageType.ack.rawValue]
     message.appendMapHeader(count: 0)
-    let datagram = format.encodeDatagram(message, withChecksum: false, using: &context.generator)
-    context.append(.send(datagram, to: address))
+    sendDatagram(message, to: address, withChecksum: false, &context)
   }
 
   /// Sends a `suspect` message directly to a suspected or dead member, so that the member can refute it.

@@ -75,11 +75,24 @@ extension MembershipStateMachine {
       to: target, sequenceNumber: activeProbe.sequenceNumber, &context)
     self.activeProbe = activeProbe
     guard parameters.usesTCPPings, target.versions.supportsTCPPing else { return }
+    startTCPPing(isRetry: false, &context)
+  }
+
+  /// Pings the target of the active probe over TCP.
+  ///
+  /// - Parameter isRetry: Whether the target has rejected the key of the previous pings. The direct ping is then
+  ///   repeated too, so that the target does not appear to be reachable only over TCP.
+  mutating func startTCPPing(
+    isRetry: Bool, _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard let activeProbe else { return }
+    let target = activeProbe.target
     let ping = Ping(
       sequenceNumber: activeProbe.sequenceNumber, node: target.name, origin: pingOrigin)
+    if isRetry { send(.ping(ping), to: target.address, &context) }
     let stream = openStream(
       .ping(sequenceNumber: activeProbe.sequenceNumber), to: target.address, .ping(ping),
-      timeout: activeProbe.deadline - context.now, &context)
+      timeout: activeProbe.deadline - context.now, isRetry: isRetry, &context)
     self.activeProbe?.stream = stream
   }
 

@@ -149,6 +149,8 @@ extension MembershipStateMachine {
       record.stateChangeTime = context.now
     }
     table[alive.node] = record
+    peerKeys.recordIncarnation(of: record.member, in: table)
+    seedPeers.addressesWithOtherKey.remove(alive.address)
     broadcastQueue.add(Message.alive(alive).encoded, about: alive.node)
     failureDetector.handleAlive(record.member, now: context.now)
     // A member that was cut off has missed any change of this member's metadata, and gossip has stopped repeating it.

@@ -10,7 +10,16 @@ extension MembershipStateMachine {
       case finishing
     }
 
+    /// The request that this member sent on an outbound stream.
+    struct Request: Sendable {
+      var address: MemberAddress
+      var key: GossipKey.Form?
+      /// Whether the peer has already rejected the request under another key.
+      var isRetry: Bool
+    }
+
     var role: Role
+    let request: Request?
     var decoder: StreamDecoder
     /// A snapshot of the wire format from when the stream opened. Later key changes do not affect the stream.
     let format: WireFormat
@@ -38,6 +47,7 @@ extension MembershipStateMachine {
         $0.hasSameFamily(as: localAddress)
       }
       machine.seedPeers.addressesByName = names
+      machine.seedPeers.addressesWithOtherKey.formIntersection(addresses)
       guard machine.phase == .running else { return }
       let nonMembers = machine.nonMembers(among: machine.seedPeers.addresses)
       for address in machine.seedPeers.addresses where !nonMembers.contains(address) {
@@ -103,31 +113,34 @@ extension MembershipStateMachine {
   }
 
   private mutating func openPushPull(
-    to address: MemberAddress, isJoin: Bool,
+    to address: MemberAddress, isJoin: Bool, isRetry: Bool = false,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     _ = openStream(
       .pushPull(address, isJoin: isJoin), to: address, pushPullMessage(isJoin: isJoin),
-      timeout: parameters.streamTimeout, &context)
+      timeout: parameters.streamTimeout, isRetry: isRetry, &context)
   }
 
   mutating func openStream(
     _ role: Stream.Role, to address: MemberAddress, _ message: StreamMessage, timeout: Duration,
-    _ context: inout EventContext<some RandomNumberGenerator>
+    isRetry: Bool, _ context: inout EventContext<some RandomNumberGenerator>
   ) -> StreamID {
-    let id = addStream(role, timeout: timeout, &context)
-    let bytes = format.encodeStreamMessage(message.encoded, using: &context.generator)
+    let key = keys(for: address, context).first
+    let request = Stream.Request(address: address, key: key, isRetry: isRetry)
+    let id = addStream(role, request: request, timeout: timeout, &context)
+    let bytes = format.encodeStreamMessage(message.encoded, key: key, using: &context.generator)
     context.append(.openStream(id, to: address, sending: format.labelHeader + bytes))
     return id
   }
 
   private mutating func addStream(
-    _ role: Stream.Role, timeout: Duration,
+    _ role: Stream.Role, request: Stream.Request? = nil, timeout: Duration,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) -> StreamID {
     let id = streams.add(
       Stream(
-        role: role, decoder: StreamDecoder(format: format, isInitiator: role != .inbound),
+        role: role, request: request,
+        decoder: StreamDecoder(format: format, isInitiator: role != .inbound),
         format: format))
     context.setTimer(.stream(id), after: timeout)
     return id
@@ -159,7 +172,7 @@ extension MembershipStateMachine {
       guard let role = machine.streams[id]?.role, role != .finishing else { return }
       do throws(WireError) {
         guard let message = try machine.streams.receive(bytes, on: id) else { return }
-        machine.handle(message, role, id, &context)
+        machine.handle(message, on: id, &context)
       } catch {
         machine.handleDecodingError(error, role, id, &context)
       }
@@ -187,6 +200,30 @@ extension MembershipStateMachine {
   }
 
   // MARK: Messages
+
+  /// Handles a complete message. If the peer has rejected the key of a request, repeats the request with the peer's key.
+  private mutating func handle(
+    _ message: StreamMessage, on id: StreamID,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard let stream = streams[id] else { return }
+    guard let request = stream.request, let key = stream.decoder.key else {
+      return handle(message, stream.role, id, &context)
+    }
+    context.sender = (request.address, key)
+    guard case .error = message, key != request.key, !request.isRetry else {
+      handle(message, stream.role, id, &context)
+      return recordSenderKey(isAfterRejection: request.isRetry, context)
+    }
+    close(id, &context)
+    recordSenderKey(isAfterRejection: true, context)
+    switch stream.role {
+    case .pushPull(let address, let isJoin):
+      openPushPull(to: address, isJoin: isJoin, isRetry: true, &context)
+    case .ping: startTCPPing(isRetry: true, &context)
+    case .inbound, .finishing: assertionFailure("only outbound streams have a request")
+    }
+  }
 
   private mutating func handle(
     _ message: StreamMessage, _ role: Stream.Role, _ id: StreamID,
@@ -219,6 +256,7 @@ extension MembershipStateMachine {
       }
       merge(table.rows, from: address, &context)
       if isJoin {
+        seedPeers.addressesWithOtherKey.remove(address)
         context.report(.peerJoined(address))
         joinNextPeers(&context)
       }
@@ -267,9 +305,10 @@ extension MembershipStateMachine {
     _ id: StreamID, sending message: StreamMessage,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
-    guard let format = streams[id]?.format else { return }
+    guard let stream = streams[id] else { return }
     streams.finish(id)
-    let bytes = format.encodeStreamMessage(message.encoded, using: &context.generator)
+    let bytes = stream.format.encodeStreamMessage(
+      message.encoded, key: stream.decoder.key, using: &context.generator)
     context.append(.finishStream(id, sending: bytes))
   }
 
@@ -285,6 +324,11 @@ extension MembershipStateMachine {
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     guard case .pushPull(let address, isJoin: true) = role else { return }
+    if failure.isKeyMismatch {
+      seedPeers.addressesWithOtherKey.insert(address)
+    } else {
+      seedPeers.addressesWithOtherKey.remove(address)
+    }
     context.report(.peerFailed(address, failure))
     joinNextPeers(&context)
   }

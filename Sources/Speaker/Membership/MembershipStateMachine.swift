@@ -34,6 +34,7 @@
 /// - A leaving member notifies other members directly.
 /// - Missing peers are retried indefinitely.
 /// - A member name can be reused immediately at its expected new address.
+/// - Each member is addressed with a key that it supports (``PeerKeys``).
 /// - A stall of this process is detected and does not make other members suspect.
 ///
 /// If all members support it, they also probe the kernels of unresponsive nodes (``NodeFailureDetector``). User
@@ -48,7 +49,7 @@ package struct MembershipStateMachine: Sendable {
     package var metadata: [UInt8] = []
     /// The cluster label, at most 255 bytes. Clusters with different labels ignore each other.
     package var label: String = ""
-    /// The gossip keys. The first key encrypts, and any key can decrypt. An empty list disables encryption.
+    /// The gossip keys. The first key encrypts by default, and any key can decrypt. An empty list disables encryption.
     package var keys: [GossipKey] = []
     package var versions = ProtocolVersions()
     package var parameters = MemberlistParameters.lan
@@ -75,6 +76,7 @@ package struct MembershipStateMachine: Sendable {
   let parameters: MemberlistParameters
   var localMember: LocalMember
   var format: WireFormat
+  var peerKeys = PeerKeys()
   var phase = Phase.notStarted
   var table = MemberTable()
   var broadcastQueue = BroadcastQueue()
@@ -195,11 +197,6 @@ package struct MembershipStateMachine: Sendable {
     }
   }
 
-  /// Replaces the keys. The first key encrypts, and any key can decrypt. Open streams keep using the old keys.
-  package mutating func setKeys(_ keys: [GossipKey]) {
-    format.cipher = GossipCipher(keys: keys)
-  }
-
   // MARK: Events
 
   #if compiler(>=6.3)
@@ -269,6 +266,8 @@ package struct MembershipStateMachine: Sendable {
 struct EventContext<Generator: RandomNumberGenerator> {
   let now: ContinuousClock.Instant
   var generator: Generator
+  /// The source and the key of the message that is being handled, if the message was encrypted.
+  var sender: (address: MemberAddress, key: GossipKey.Form)?
   private(set) var actions: [MembershipStateMachine.Action] = []
 
   mutating func append(_ action: MembershipStateMachine.Action) {

@@ -4,6 +4,8 @@ struct SeedPeers: Sendable {
   var addresses: Set<MemberAddress> = []
   /// The expected address of each member, keyed by member name.
   var addressesByName: [String: MemberAddress] = [:]
+  /// The peers whose latest join attempt failed because they share no key with this member.
+  var addressesWithOtherKey: Set<MemberAddress> = []
   /// The peers that the current join round has not tried yet, in reverse order.
   private(set) var untriedPeers: [MemberAddress] = []
 

@@ -52,6 +52,8 @@ struct StreamDecoder {
   private var state: State
   private var buffer: [UInt8] = []
   private var consumedByteCount = 0
+  /// The key that decrypted the message, if any.
+  private(set) var key: GossipKey.Form?
 
   /// Creates a decoder. An inbound stream starts with the peer's label, if it has one.
   init(format: WireFormat, isInitiator: Bool) {
@@ -136,9 +138,10 @@ struct StreamDecoder {
       throw .tooLarge(limit: Limits.maximumStreamMessageSize)
     }
     guard buffer.count >= 5 + length else { return nil }
-    let plaintext = try cipher.open(
+    let opened = try cipher.open(
       buffer[5..<5 + length], authenticating: buffer[..<5] + format.label)
-    return try decodeMessage(plaintext)
+    key = opened.key
+    return try decodeMessage(opened.plaintext)
   }
 
   private mutating func read(_ reader: inout PushPullReader) throws(WireError) -> StreamMessage? {

@@ -21,7 +21,8 @@ struct WireFormat: Sendable {
   /// The length in bytes below which compression never saves as much as its header adds. Heartbeats and acks are shorter.
   static let minimumCompressibleLength = 24
 
-  private var sendingCipher: GossipCipher? { verifiesOutgoing ? cipher : nil }
+  /// The cipher for outgoing messages, or nil if they are not encrypted.
+  var sendingCipher: GossipCipher? { verifiesOutgoing ? cipher : nil }
 
   var labelHeader: [UInt8] {
     label.isEmpty
@@ -51,9 +52,10 @@ struct WireFormat: Sendable {
 
   /// Frames a single or compound message as a datagram. Request a checksum only if the receiver supports it.
   ///
-  /// The datagram is empty if encryption fails.
+  /// The datagram is empty if encryption fails. A nil `key` selects the default.
   func encodeDatagram(
-    _ message: [UInt8], withChecksum: Bool, using generator: inout some RandomNumberGenerator
+    _ message: [UInt8], withChecksum: Bool, key: GossipKey.Form? = nil,
+    using generator: inout some RandomNumberGenerator
   ) -> [UInt8] {
     var bytes = message
     if isCompressionEnabled, message.count >= Self.minimumCompressibleLength {
@@ -66,20 +68,23 @@ struct WireFormat: Sendable {
       bytes = header + bytes
     }
     guard let sendingCipher else { return labelHeader + bytes }
-    guard let sealed = sendingCipher.seal(bytes, authenticating: label, using: &generator) else {
+    guard let sealed = sendingCipher.seal(bytes, key: key, authenticating: label, using: &generator)
+    else {
       return []
     }
     return labelHeader + sealed
   }
 
-  /// Checks and removes the label, and decrypts the rest.
-  func open(datagram: [UInt8]) throws(WireError) -> ArraySlice<UInt8> {
+  /// Checks and removes the label, and decrypts the rest. The key is nil if the datagram is not encrypted.
+  func open(datagram: [UInt8]) throws(WireError) -> (bytes: ArraySlice<UInt8>, key: GossipKey.Form?)
+  {
     let bytes = datagram.dropFirst(try validateLabelHeader(of: datagram))
-    guard let cipher else { return bytes }
+    guard let cipher else { return (bytes, nil) }
     do throws(WireError) {
-      return try cipher.open(bytes, authenticating: label)[...]
+      let (plaintext, key) = try cipher.open(bytes, authenticating: label)
+      return (plaintext[...], key)
     } catch {
-      guard verifiesIncoming else { return bytes }
+      guard verifiesIncoming else { return (bytes, nil) }
       throw error
     }
   }
@@ -87,13 +92,14 @@ struct WireFormat: Sendable {
   /// Returns the messages of a datagram in order, and an error for each invalid message. Throws if the label or
   /// checksum is wrong, or if decryption fails.
   func decodeDatagram(_ datagram: [UInt8]) throws(WireError) -> DatagramMessages {
-    var bytes = try open(datagram: datagram)
+    let opened = try open(datagram: datagram)
+    var bytes = opened.bytes
     if bytes.first == MessageType.checksum.rawValue, bytes.count >= 5 {
       let checksum = UInt32(bigEndianBytes: bytes.dropFirst().prefix(4))
       bytes = bytes.dropFirst(5)
       guard checksum == CRC32.checksum(bytes) else { throw .checksumMismatch }
     }
-    var messages = DatagramMessages()
+    var messages = DatagramMessages(key: opened.key)
     messages.add(bytes, depth: 0)
     return messages
   }
@@ -101,16 +107,18 @@ struct WireFormat: Sendable {
   // MARK: Streams
 
   /// Wraps one message for a stream. The connecting side first sends ``labelHeader``. Both sides authenticate the
-  /// label.
+  /// label. A nil `key` selects the default.
   func encodeStreamMessage(
-    _ message: [UInt8], using generator: inout some RandomNumberGenerator
+    _ message: [UInt8], key: GossipKey.Form? = nil,
+    using generator: inout some RandomNumberGenerator
   ) -> [UInt8] {
     let bytes = isCompressionEnabled ? CompressedMessage.encode(message) : message
     guard let sendingCipher else { return bytes }
     let length = bytes.count + GossipCipher.overhead(.unpadded)
     let header = Self.encryptedHeader(length: length)
     guard
-      let sealed = sendingCipher.seal(bytes, authenticating: header + label, using: &generator)
+      let sealed = sendingCipher.seal(
+        bytes, key: key, authenticating: header + label, using: &generator)
     else { return [] }
     return header + sealed
   }
@@ -124,9 +132,13 @@ struct WireFormat: Sendable {
 
 /// The messages decoded from one datagram, and an error for each invalid part.
 struct DatagramMessages {
+  /// The key that decrypted the datagram, if any.
+  let key: GossipKey.Form?
   private(set) var messages: [Message] = []
   private(set) var errors: [WireError] = []
   private var decompressionBudget = Limits.maximumDecompressedDatagramSize
+
+  fileprivate init(key: GossipKey.Form?) { self.key = key }
 
   fileprivate mutating func add(_ bytes: ArraySlice<UInt8>, depth: Int) {
     do throws(WireError) {

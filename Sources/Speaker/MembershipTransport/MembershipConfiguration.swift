@@ -17,7 +17,7 @@ package struct MembershipConfiguration: Sendable {
   package var advertisedAddress: IPAddress?
   /// The cluster label, at most 255 bytes. Clusters with different labels ignore each other.
   package var label = ""
-  /// The gossip keys. The first key encrypts, and any key can decrypt. An empty list disables encryption.
+  /// The gossip keys. The first key encrypts by default, and any key can decrypt. An empty list disables encryption.
   package var keys: [GossipKey] = []
   /// The metadata that this member publishes to the cluster, at most `Limits.maximumMetadataSize` bytes.
   package var metadata: [UInt8] = []
@@ -79,6 +79,8 @@ package struct MembershipView: Sendable, Hashable {
   /// The configured peers that gossip cannot reach because they have no address in this member's IP family. Their
   /// liveness has to come from another source.
   package var unreachablePeers: Set<MemberAddress> = []
+  /// The configured peers that respond, but cannot join because they share no key with this member.
+  package var peersWithOtherKey: Set<MemberAddress> = []
   /// The final metadata of members that left before this member joined, keyed by member name.
   package var departedMemberMetadata: [String: [UInt8]] = [:]
   /// Whether the initial join has finished. A peer that has not joined by then is assumed not to be running.

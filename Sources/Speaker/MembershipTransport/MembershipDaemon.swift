@@ -70,7 +70,7 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     updateDesiredState { $0.metadata = metadata }
   }
 
-  /// Replaces the keys. The first key encrypts, and any key can decrypt.
+  /// Replaces the keys. The first key encrypts by default, and any key can decrypt.
   package func setKeys(_ keys: [GossipKey]) {
     updateDesiredState { $0.keys = keys }
   }

@@ -32,6 +32,8 @@ final class MembershipDriver {
   private var peers: Set<MemberAddress>?
   /// The peers that are unreachable because they use the other IP family.
   private var unreachablePeers: Set<MemberAddress> = []
+  /// The value of ``MembershipView/peersWithOtherKey`` that the observer last received.
+  private var peersWithOtherKey: Set<MemberAddress> = []
   private var addressesByName: [String: MemberAddress] = [:]
   private var metadata: [UInt8]?
   private var areKernelProbesEnabled = false
@@ -157,7 +159,9 @@ final class MembershipDriver {
 
   private func perform(_ actions: [MembershipStateMachine.Action]) {
     for action in actions { perform(action) }
-    if !pendingEvents.isEmpty { publishView() }
+    if !pendingEvents.isEmpty || peersWithOtherKey != stateMachine.peersWithOtherKey {
+      publishView()
+    }
   }
 
   private func perform(_ action: MembershipStateMachine.Action) {
@@ -224,6 +228,8 @@ final class MembershipDriver {
     view.lastSeen = lastSeenTracker.pruneAndEstimateLastSeen(of: view.members)
       .merging(view.deadNodes, uniquingKeysWith: max)
     view.unreachablePeers = unreachablePeers
+    peersWithOtherKey = stateMachine.peersWithOtherKey
+    view.peersWithOtherKey = peersWithOtherKey
     view.isInitialJoinComplete = initialJoin.isComplete
     view.healthScore = stateMachine.healthScore
     metrics.record(view)

@@ -85,7 +85,7 @@ struct RecordingTests {
       for message in read.messages { counts["\(message.type)", default: 0] += 1 }
 
       // Compression is deterministic, so only the checksum flag and the nonce have to be taken from the recording.
-      let opened = try format.open(datagram: bytes)
+      let opened = try format.open(datagram: bytes).bytes
       let hasChecksum = opened.first == MessageType.checksum.rawValue
       let parts = read.messages.map(\.encoded)
       let message = parts.count == 1 ? parts[0] : CompoundMessage.encode(parts)

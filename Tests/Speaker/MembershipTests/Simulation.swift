@@ -230,6 +230,13 @@ struct Simulation {
     }
   }
 
+  /// Changes the configuration with which a node next boots.
+  mutating func reconfigure(
+    _ index: Int, _ change: (inout MembershipStateMachine.Configuration) throws -> Void
+  ) rethrows {
+    try change(&nodes[index].configuration)
+  }
+
   /// Changes the address of a stopped node.
   mutating func move(_ index: Int, to address: MemberAddress) {
     nodesByAddress[nodes[index].configuration.address] = nil

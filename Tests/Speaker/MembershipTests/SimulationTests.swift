@@ -51,6 +51,8 @@ struct SimulationTests {
     }
     var simulation = try Simulation.converged(nodes: 5, seed: seed) { configuration, _ in
       configuration.keys = [keys[0]]
+      // Every speaker of this implementation has metadata.
+      configuration.metadata = [1]
     }
     for ring in [[keys[0], keys[1]], [keys[1], keys[0]], [keys[1]]] {
       for node in 0..<5 {

@@ -22,17 +22,24 @@ struct WireFormatTests {
   // MARK: Keys and encryption
 
   @Test func `A secret is padded with the digest of the empty string or truncated`() throws {
-    #expect(
-      GossipKey(secret: secret) == GossipKey(bytes: secret + bytes("e3b0c44298fc1c149afb")))
+    #expect(GossipKey(secret: secret).defaultForm.bytes == secret + bytes("e3b0c44298fc1c149afb"))
     let long = (0..<40).map { UInt8($0) }
-    #expect(GossipKey(secret: long) == GossipKey(bytes: Array(long.prefix(32))))
+    #expect(GossipKey(secret: long).defaultForm.bytes == Array(long.prefix(32)))
     #expect(
-      GossipKey(secret: [])
-        == GossipKey(
-          bytes: bytes("e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855")))
+      GossipKey(secret: []).defaultForm.bytes
+        == bytes("e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"))
     for length in 0...40 where ![16, 24, 32].contains(length) {
       #expect(GossipKey(bytes: Array(repeating: 1, count: length)) == nil)
     }
+  }
+
+  @Test func `A secret has the form of each upstream release`() {
+    #expect(
+      GossipKey(secret: Array("abc".utf8)).allForms.map(\.bytes) == [
+        bytes("616263 e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b78"),
+        bytes("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"),
+        bytes("616263 e3b0c44298fc1c149afbf4c899"),
+      ])
   }
 
   @Test func `Printing a key does not reveal its bytes`() throws {
@@ -43,6 +50,8 @@ struct WireFormatTests {
       #expect(text.contains("GossipKey(256 bits)"))
       #expect(!text.contains("65") && !text.lowercased().contains("4141"))
     }
+    dump(key.defaultForm, to: &dumped)
+    #expect(!(dumped + "\(key.defaultForm)").contains("65"))
   }
 
   @Test func `A sealed datagram has the expected bytes`() throws {
@@ -54,7 +63,7 @@ struct WireFormatTests {
       """)
     #expect(
       cipher.seal(ack.encoded, version: .unpadded, authenticating: [], nonce: nonce) == sealed)
-    #expect(try cipher.open(sealed[...], authenticating: []) == ack.encoded)
+    #expect(try cipher.open(sealed[...], authenticating: []).plaintext == ack.encoded)
   }
 
   @Test func `A sealed stream message has the expected bytes and an authenticated header`() throws {
@@ -68,7 +77,7 @@ struct WireFormatTests {
       """)
     #expect(
       cipher.seal(ack.encoded, version: .unpadded, authenticating: header, nonce: nonce) == sealed)
-    #expect(try cipher.open(sealed[...], authenticating: header) == ack.encoded)
+    #expect(try cipher.open(sealed[...], authenticating: header).plaintext == ack.encoded)
     #expect(throws: WireError.notDecryptable) {
       try cipher.open(sealed[...], authenticating: WireFormat.encryptedHeader(length: 48))
     }
@@ -85,7 +94,7 @@ struct WireFormatTests {
       #expect(sealed.count <= length + GossipCipher.overhead(version))
       #expect(
         sealed.count == 29 + (version == .padded ? (length / 16 + 1) * 16 : length))
-      #expect(try cipher.open(sealed[...], authenticating: [9]) == plaintext)
+      #expect(try cipher.open(sealed[...], authenticating: [9]).plaintext == plaintext)
     }
   }
 
@@ -125,11 +134,13 @@ struct WireFormatTests {
     #expect(guarded.datagramOverhead == 0)
   }
 
-  @Test func `No plaintext is sent if encryption fails`() {
-    let format = WireFormat(cipher: GossipCipher(ciphers: []))
+  @Test func `No plaintext is sent if encryption fails`() throws {
+    let (format, unknown) = (format(keys: [try key(1)]), try key(2).defaultForm)
     var generator = SeededGenerator(seed: 3)
-    #expect(format.encodeDatagram(ack.encoded, withChecksum: true, using: &generator).isEmpty)
-    #expect(format.encodeStreamMessage(ack.encoded, using: &generator).isEmpty)
+    #expect(
+      format.encodeDatagram(ack.encoded, withChecksum: true, key: unknown, using: &generator)
+        .isEmpty)
+    #expect(format.encodeStreamMessage(ack.encoded, key: unknown, using: &generator).isEmpty)
   }
 
   @Test func `The datagram overhead includes the label and encryption`() throws {

@@ -111,34 +111,65 @@ struct SerfTests {
     }
   }
 
-  @Test func `Joining succeeds only if Serf has the member's primary key`() async throws {
+  @Test func `Joining succeeds only if the member has Serf's key`() async throws {
     try await TestProcess.run(agentCommand(host: 1, key: Self.secondKey)) {
       try await waitForAgent(1)
       let peers: Set<MemberAddress> = [try addressBlock.memberAddress(1)]
-      try await ObservedMember.run(memberConfiguration(3, keys: [Self.firstKey]), peers: peers) {
-        member in
+      var configuration = try memberConfiguration(3, keys: [Self.firstKey])
+      configuration.parameters.rejoinInterval = .milliseconds(200)
+      try await ObservedMember.run(configuration, peers: peers) { member in
         try await TestProcess.waitUntil("the join to fail") {
           member.metricValue("metallb_memberlist_join_failures_total") > 0
         }
         #expect(member.memberNames == ["ours"])
         #expect(try await status(of: "ours", at: 1) == nil)
-        // With Serf's key in second position, our member can decrypt Serf's messages, but not vice versa.
+        #expect(member.view.peersWithOtherKey == peers)
+        // Serf's key does not have to be the primary key.
         let keys = try [Self.firstKey, Self.secondKey].map { try #require(GossipKey(bytes: $0)) }
-        let failures = member.metricValue("metallb_memberlist_join_failures_total")
         member.daemon.setKeys(keys)
-        member.daemon.setPeers([])
-        member.daemon.setPeers(peers)
-        try await TestProcess.waitUntil("another attempt to join") {
-          member.metricValue("metallb_memberlist_join_failures_total") > failures
-        }
-        #expect(member.memberNames == ["ours"])
-        // With the key in first position, both directions work.
-        member.daemon.setKeys(keys.reversed())
-        member.daemon.setPeers([])
-        member.daemon.setPeers(peers)
         try await member.waitForView { $0.presentMembers.count == 2 }
+        #expect(member.view.peersWithOtherKey == [])
         try await TestProcess.waitUntil("serf sees us") {
           try await status(of: "ours", at: 1) == "alive"
+        }
+      }
+    }
+  }
+
+  /// The keys that upstream 0.16.2 and 0.13 derive from the secret `abc`, in base64.
+  @Test(
+    arguments: ["ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0=", "YWJj47DEQpj8HBSa+/TImQ=="],
+    [false, true])
+  func `Gossip works with agents that use another form of the secret`(
+    form: String, hasMetadata: Bool
+  ) async throws {
+    // Like an upstream speaker, an agent with protocol 2 has no metadata.
+    let options = hasMetadata ? [] : ["-protocol=2"]
+    let key = Array(try #require(Data(base64Encoded: form)))
+    var configuration = try memberConfiguration(3)
+    configuration.keys = [GossipKey(secret: Array("abc".utf8))]
+    try await TestProcess.run(agentCommand(host: 1, key: key) + options) { [configuration] in
+      try await waitForAgent(1)
+      try await ObservedMember.run(configuration, peers: [try addressBlock.memberAddress(1)]) {
+        member in
+        try await member.waitForView { $0.presentMembers.count == 2 }
+        // The second agent opens the connection to our member, and the first learns of it through gossip.
+        try await TestProcess.run(agentCommand(host: 2, join: 3, key: key) + options) {
+          try await member.waitForView { $0.presentMembers.count == 3 }
+          #expect(member.view.members.contains { !$0.metadata.isEmpty } == hasMetadata)
+          try await TestProcess.waitUntil("the agents see each other") {
+            try await status(of: "serf2", at: 1) == "alive"
+          }
+          #expect(member.metricValue("metallb_memberlist_join_failures_total") == 0)
+          #expect(
+            member.metricValue("metallb_memberlist_ignored_total", label: "notDecryptable") == 0)
+          // Our member keeps responding to probes, so only a datagram with its leave message can cause this status.
+          await member.daemon.leave()
+          for agent: UInt8 in [1, 2] {
+            try await TestProcess.waitUntil("serf\(agent) sees us leave") {
+              try await status(of: "ours", at: agent) == "failed"
+            }
+          }
         }
       }
     }

@@ -33,7 +33,7 @@ struct GossipKeyring {
     primaryKey = fileKeys.first
   }
 
-  /// The keys in use. The first is used for encryption, and all are used for decryption.
+  /// The keys in use. The first is the default for encryption, and all are used for decryption.
   var keys: [GossipKey] {
     var keys: [GossipKey] = []
     for key in [primaryKey].compactMap(\.self) + fileKeys + retiredKeys.map(\.key)

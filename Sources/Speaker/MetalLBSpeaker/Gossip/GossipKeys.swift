@@ -4,8 +4,8 @@ import Membership
 /// Reads the gossip keys from the source specified in the options.
 ///
 /// A key directory contains `secretkey`, which this node uses for encryption, and optionally `secretkey.1` and so on,
-/// which are used only for decryption. To rotate a key without interruption, add the new key as `secretkey.1`, swap the
-/// two, and then remove the old key.
+/// which are used only with speakers that encrypt with them. To rotate a key without interruption, add the new key as
+/// `secretkey.1`, swap the two, and then remove the old key.
 enum GossipKeys {
   enum Source: Sendable, Hashable {
     case unencrypted
