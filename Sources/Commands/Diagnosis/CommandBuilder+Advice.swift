@@ -26,6 +26,15 @@ extension CommandBuilder {
     .nextStep("check which speakers can reach each other", command: metallb("status nodes"))
   }
 
+  /// Advice for speakers that have different gossip keys. Upstream's speakers read the key only when they start.
+  func gossipKeyAdvice(in cluster: ClusterSnapshot) -> Advice {
+    .nextStep(
+      "check that all speakers use the same memberlist Secret, and restart them to load its current key",
+      command: cluster.components?[.speaker].map {
+        kubectl("rollout restart daemonset \($0.objectName)", in: cluster.location.namespace)
+      })
+  }
+
   /// Returns the next steps for one of MetalLB's Pods that is not ready or has restarted.
   func repairAdvice(for pod: Pod) -> [Advice] {
     guard let restart = pod.lastRestart else { return [inspectAdvice(for: pod)] }

@@ -75,6 +75,9 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     /// The nodes that are missing from the speaker's view of the cluster, whether or not they run a speaker. Limited to
     /// the first 50 by name.
     package var missingNodes: [String]?
+    /// The nodes whose speakers respond to gossip, but use a key that this speaker does not have. Limited to the first
+    /// 50 by name.
+    package var nodesWithOtherKey: [String]?
     /// The details of each interface in ``interfaces``.
     package var links: [Link]?
     /// The number of gratuitous frames sent for the addresses since the speaker started.

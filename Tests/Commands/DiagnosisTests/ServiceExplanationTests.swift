@@ -294,6 +294,19 @@ import Testing
     #expect(owners([]).nodes.map(\.name) == ["worker-2"])
   }
 
+  @Test func `Two owners with different gossip keys are not blamed on the port`() {
+    let shop = ShopCluster { $0.layer2Owners = [("worker-1", 1), ("worker-2", 1)] }
+    let reported = response {
+      $0.state = .init(outcome: "announced", reason: nil, links: [], members: 2)
+      $0.state?.nodesWithOtherKey = ["worker-1"]
+    }
+    let explanation = shop.explain(
+      ProbeReport(queryFailure: nil, responses: ["worker-2": reported]))
+    let advice = explanation.checks.flatMap(\.advice)
+    #expect(advice.contains(CommandBuilder().gossipKeyAdvice(in: shop.snapshot)))
+    #expect(!advice.contains(shop.snapshot.gossipPortAdvice))
+  }
+
   @Test func `Two owners are not a failure during a takeover`() {
     let explanation = ShopCluster { $0.layer2Owners = [("worker-1", 1), ("worker-3", 0)] }.explain()
     let owner = explanation.checks.first { $0.label == "owner" }

@@ -319,6 +319,29 @@ import Testing
       })
   }
 
+  /// An upstream speaker reports nothing, so the report of either side must be enough.
+  @Test(arguments: [["worker-1"], ["worker-3"], ["worker-1", "worker-2", "worker-3"]])
+  func `Speakers with different gossip keys are not reported as a blocked port`(
+    reporters: [String]
+  ) throws {
+    let responses = reporters.map { node in
+      let others = node == "worker-3" ? ["worker-1", "worker-2"] : ["worker-3"]
+      var response = SpeakerResponse(id: "1")
+      response.state = .init(outcome: nil, reason: nil, links: [], members: 3 - others.count)
+      response.state?.missingNodes = others
+      response.state?.nodesWithOtherKey = others
+      return (node, response)
+    }
+    let cluster = ShopCluster().snapshot
+    let report = StatusReport(
+      cluster, inventory: ServiceInventory([ShopCluster().service], in: cluster),
+      responses: Dictionary(uniqueKeysWithValues: responses))
+    #expect(report.problems.map(\.reason) == [.speakersPartitioned])
+    let problem = try #require(report.problems.first)
+    #expect(problem.message.mentions("worker-1", "worker-3", "gossip key"))
+    #expect(problem.advice == [CommandBuilder().gossipKeyAdvice(in: cluster)])
+  }
+
   @Test func `A partitioned speaker is reported even if its unseen node list is truncated`() {
     let names = (0..<50).map { "apart-\($0)" }
     let responses = [("worker-1", 1), ("worker-2", 2), ("worker-3", 3)].map { node, members in

@@ -6,6 +6,9 @@ extension SpeakerResponse {
   /// The nodes that are missing from the speaker's view of the cluster.
   package var missingNodes: [String] { state?.missingNodes ?? [] }
 
+  /// The nodes whose speakers respond to gossip, but use a key that the speaker does not have.
+  package var nodesWithOtherKey: [String] { state?.nodesWithOtherKey ?? [] }
+
   /// What the speaker has observed on the path of Service traffic.
   package var pathFindings: [Finding] { path?.findings ?? [] }
 

@@ -183,7 +183,7 @@ extension ClusterRules {
       cluster.configuration.pools.contains { !$0.l2Advertisements.isEmpty } ? .failed : .warning
     var pairs: [String: Set<String>] = [:]
     for (node, response) in responses {
-      for other in speakers.intersection(response.missingNodes) {
+      for other in speakers.intersection(response.missingNodes + response.nodesWithOtherKey) {
         pairs[node, default: []].insert(other)
         pairs[other, default: []].insert(node)
       }
@@ -206,24 +206,44 @@ extension ClusterRules {
       pairs[node] = nil
       for other in others { pairs[other]?.remove(node) }
       let list = others.sorted()
-      // A speaker that was not queried may be on a failed node.
-      let suspects = ([node] + list).filter { responses[$0]?.state == nil }.prefix(1).map { name in
-        Advice.nextStep(
-          "check that \(name) is up", command: commands.kubectl("describe node \(name)"))
-      }
-      let message =
-        if list.count == 1 {
-          "the speakers on \(node) and \(list[0]) cannot reach each other"
-        } else {
-          "the speaker on \(node) is partitioned from the speakers on \(list.formattedList())"
-        }
+      let (message, advice) = describePartition(of: node, from: list, responses: responses)
       problems.append(
         Finding(
-          state, .speakersPartitioned, .node(node), message,
-          advice: suspects + [cluster.gossipPortAdvice],
+          state, .speakersPartitioned, .node(node), message, advice: advice,
           affects: ([node] + list).map { .speaker(node: $0) } + [.gossip]))
     }
     return problems
+  }
+
+  /// Returns the message and the advice for a speaker that cannot gossip with the speakers on other nodes.
+  private func describePartition(
+    of node: String, from others: [String], responses: [String: SpeakerResponse]
+  ) -> (message: String, advice: [Advice]) {
+    let withOtherKey = others.filter { other in
+      responses[node]?.nodesWithOtherKey.contains(other) == true
+        || responses[other]?.nodesWithOtherKey.contains(node) == true
+    }
+    guard withOtherKey.isEmpty else {
+      let message =
+        if withOtherKey.count == 1 {
+          "the speakers on \(node) and \(withOtherKey[0]) have different gossip keys"
+        } else {
+          "the speaker on \(node) has a different gossip key than the speakers on \(withOtherKey.formattedList())"
+        }
+      return (message, [commands.gossipKeyAdvice(in: cluster)])
+    }
+    // A speaker that was not queried may be on a failed node.
+    let suspects = ([node] + others).filter { responses[$0]?.state == nil }.prefix(1).map { name in
+      Advice.nextStep(
+        "check that \(name) is up", command: commands.kubectl("describe node \(name)"))
+    }
+    let message =
+      if others.count == 1 {
+        "the speakers on \(node) and \(others[0]) cannot reach each other"
+      } else {
+        "the speaker on \(node) is partitioned from the speakers on \(others.formattedList())"
+      }
+    return (message, suspects + [cluster.gossipPortAdvice])
   }
 
   /// The `PlatformSupported` condition reasons that indicate a competing load balancer controller.

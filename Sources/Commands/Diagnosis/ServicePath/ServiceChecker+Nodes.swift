@@ -207,10 +207,12 @@ extension ServiceChecker {
     guard !owners.isContested else {
       isConverging = true
       let names = owners.nodes.map(\.name)
+      let hasOtherKey = probeReport.responses.values.contains { !$0.nodesWithOtherKey.isEmpty }
+      let remedy = hasOtherKey ? commands.gossipKeyAdvice(in: cluster) : cluster.gossipPortAdvice
       return Finding(
         at: .owner, .failed, .multipleOwners,
         "\(names.formattedList()) are announcing the Service at the same time",
-        advice: [commands.checkGossipAdvice, cluster.gossipPortAdvice],
+        advice: [commands.checkGossipAdvice, remedy],
         headline: "more than one node is announcing \(formattedAddresses)")
     }
     guard owners.nodes.count == 1 else {

@@ -99,6 +99,14 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     return members
   }
 
+  /// The nodes whose speakers respond, but share no gossip key with this speaker, sorted by name.
+  var nodesWithOtherKey: [String] {
+    state.withLock { state in
+      let addresses = state.view?.peersWithOtherKey ?? []
+      return state.peers.filter { addresses.contains($0.value) }.keys.sorted()
+    }
+  }
+
   /// How long a node can be silent without being declared dead.
   var toleratedOutage: Duration { parameters.unreachableTimeout }
 

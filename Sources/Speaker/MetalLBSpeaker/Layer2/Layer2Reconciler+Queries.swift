@@ -86,6 +86,8 @@ extension Layer2Reconciler {
     status.explanation = outcome?.reason?.message
     let unseen = Set(view.cluster.nodes.keys).subtracting(members).sorted()
     status.missingNodes = unseen.isEmpty ? nil : Array(unseen.prefix(50))
+    let otherKey = gossip.nodesWithOtherKey
+    status.nodesWithOtherKey = otherKey.isEmpty ? nil : Array(otherKey.prefix(50))
     if let target {
       let sent = backend.sentFrameCount(for: target.service.addresses)
       (status.gratuitousSent, status.repliesSent) = (sent.gratuitousFrames, sent.replies)

@@ -49,7 +49,7 @@ final class Layer2Reconciler: Reconciler {
   let moveHistory: Mutex<Layer2MoveHistory>
   /// Opens once the status objects have been listed, or are known to be forbidden or not installed.
   private let statusAccessKnown = Latch()
-  private let gossip: SpeakerGossip
+  let gossip: SpeakerGossip
 
   init(
     manager: Manager, backend: any Layer2Backend, options: SpeakerOptions, client: APIClient,
