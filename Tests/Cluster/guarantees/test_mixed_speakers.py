@@ -10,7 +10,8 @@ import time
 
 import pytest
 
-from harness import BINARIES, PREVIOUS_BINARY, UPSTREAM
+from harness import BINARIES, NAMESPACE, PREVIOUS_BINARY, UPSTREAM
+from harness.api import new_object
 from harness.cli import CLI
 from harness.commands import CommandError
 from harness.speakers import SpeakerNetwork, create_configuration, find_owners, node_address
@@ -24,6 +25,8 @@ NODES = (1, 2, 3)
 SECRET = "bWl4ZWQtc3BlYWtlcnMtMQ"
 # Gossip drops a member that it cannot reach after about six seconds.
 OBSERVATION_SECONDS = 8
+# When an address moves, the previous owner replies until it receives an announcement of the new owner, for at most this long.
+TRANSFER_SECONDS = 3
 
 
 @pytest.fixture
@@ -54,6 +57,7 @@ def elected_owner(address):
 
 @dataclasses.dataclass
 class AddressSeconds:
+    in_transfer: float = 0
     with_two_owners: float = 0
     without_owner: float = 0
 
@@ -64,12 +68,21 @@ def counting_owners(addresses):
     is_done = threading.Event()
 
     def count():
+        overlaps = dict.fromkeys(addresses, 0)
         while not is_done.is_set():
             start = time.monotonic()
-            counts = [len(nodes) for nodes in find_owners(addresses, 0.2).values()]
+            replies = find_owners(addresses, 0.2)
             seconds = time.monotonic() - start
-            total.with_two_owners += seconds * sum(count > 1 for count in counts)
-            total.without_owner += seconds * counts.count(0)
+            for address, nodes in replies.items():
+                if not nodes:
+                    total.without_owner += seconds
+                elif len(nodes) == 1:
+                    overlaps[address] = 0
+                elif overlaps[address] < TRANSFER_SECONDS:
+                    overlaps[address] += seconds
+                    total.in_transfer += seconds
+                else:
+                    total.with_two_owners += seconds
 
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         counter = pool.submit(count)
@@ -117,17 +130,22 @@ def test_addresses_keep_one_owner_while_speakers_are_replaced_in_both_directions
                 changed |= {address for address, nodes in find_owners(addresses).items() if nodes != owners[address]}
         result = (
             f"{direction}: {total.with_two_owners:.1f} address-seconds with two owners, {total.without_owner:.1f} with none, "
-            f"{len(changed)} of {len(addresses)} addresses with other owners"
+            f"{len(changed)} of {len(addresses)} addresses with other owners; two nodes replied for {total.in_transfer:.1f} during transfers"
         )
         record_property("note", result)
-        # Speakers that cannot decrypt each other exceed each limit several times over.
         assert not changed, result
-        assert total.with_two_owners < 5, result
+        assert total.with_two_owners == 0, result
+        # Twelve addresses move once, and each would have no owner for six seconds if a leave message were lost.
         assert total.without_owner < 10, result
 
 
 def test_status_reports_different_secrets_instead_of_a_blocked_port(network):
     network.create_services(range(3))
+    labels = {"app": "metallb", "component": "speaker"}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "speaker", "image": "none"}]}}
+    spec = {"selector": {"matchLabels": labels}, "template": template}
+    network.api.apply(new_object("apps/v1", "DaemonSet", "speaker", NAMESPACE, labels, spec=spec))
+    network.plane.mark_rolled_out("DaemonSet", "speaker", nodes=len(NODES))
     network.plane.write("other/secretkey", SECRET[::-1])
     for node in 1, 2:
         start_speaker(network, OURS, node)

@@ -195,7 +195,8 @@ struct MixedKeyTests {
       if isEncrypted { try release.apply(to: &configuration, secret: "second secret") }
     }
     for node in [1, 0] { try simulation.boot(node) }
-    simulation.run(for: Self.joinTime)
+    // The member that started first has to repeat its join attempt.
+    simulation.run(for: .seconds(11))
     let addresses = simulation.nodes.map(\.configuration.address)
     #expect(
       simulation.nodes.map { $0.stateMachine?.peersWithOtherKey } == [
