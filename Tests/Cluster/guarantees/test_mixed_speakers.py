@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from harness import BINARIES, NAMESPACE, PREVIOUS_BINARY, UPSTREAM
+from harness import BINARIES, MIGRATED_VERSIONS, NAMESPACE, PREVIOUS_BINARY, upstream_directory
 from harness.api import new_object
 from harness.cli import CLI
 from harness.commands import CommandError
@@ -97,7 +97,7 @@ def counting_owners(addresses):
 @pytest.mark.parametrize(
     "other",
     [
-        pytest.param(UPSTREAM, id="upstream", marks=pytest.mark.upstream),
+        *(pytest.param(upstream_directory(version), id=version, marks=pytest.mark.upstream) for version in MIGRATED_VERSIONS),
         pytest.param(
             PREVIOUS_BINARY,
             id="older-binary",
