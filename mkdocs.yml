@@ -121,6 +121,7 @@ nav:
   - Operator environment: reference/operator-environment.md
   - Helm values: reference/helm-values.md
   - reference/permissions.md
+  - reference/selection.md
   - reference/limits.md
   - reference/release-contents.md
   - reference/tested.md
