@@ -713,7 +713,7 @@ spec:
                 maximum: 4294967295
               asPathPrepend:
                 type: integer
-                description: Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s backends. A value of 0 is the same as omitting the field.
+                description: Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. The frr-k8s backends require frr-k8s 0.0.27 or later. A value of 0 is the same as omitting the field.
                 format: int32
                 minimum: 0
                 maximum: 10
@@ -3973,7 +3973,7 @@ spec:
                       type: string
                   exclusionLabelPolicy:
                     type: string
-                    description: How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor" (the default), labeled nodes do not announce addresses. With "Ignore", the label has no effect. If the operator runs with IGNORE_EXCLUDE_LB=true, the default is "Ignore" instead.
+                    description: 'How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce addresses. With "Ignore", the label has no effect. If this field is omitted, the label is honored, with one exception: if all nodes are labeled control plane nodes when the speakers are first deployed, control plane nodes announce, even after workers have joined. If the operator runs with IGNORE_EXCLUDE_LB=true, the default is "Ignore" instead.'
                     enum:
                     - Honor
                     - Ignore
@@ -6472,6 +6472,17 @@ webhooks:
     resources:
     - communities
     scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
+- name: configmapvalidationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: metallb-system
+      path: /validate--v1-configmap
+  failurePolicy: Ignore
   sideEffects: None
   timeoutSeconds: 3
 ---

@@ -535,7 +535,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: asPathPrepend
         displayName: AS Path Prepend
-        description: Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s backends. A value of 0 is the same as omitting the field.
+        description: Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. The frr-k8s backends require frr-k8s 0.0.27 or later. A value of 0 is the same as omitting the field.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: communities
@@ -1884,7 +1884,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.exclusionLabelPolicy
         displayName: Exclusion Label Policy
-        description: How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor" (the default), labeled nodes do not announce addresses. With "Ignore", the label has no effect. If the operator runs with IGNORE_EXCLUDE_LB=true, the default is "Ignore" instead.
+        description: 'How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce addresses. With "Ignore", the label has no effect. If this field is omitted, the label is honored, with one exception: if all nodes are labeled control plane nodes when the speakers are first deployed, control plane nodes announce, even after workers have joined. If the operator runs with IGNORE_EXCLUDE_LB=true, the default is "Ignore" instead.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Honor
         - urn:alm:descriptor:com.tectonic.ui:select:Ignore

@@ -91,7 +91,7 @@ spec:
                 maximum: 4294967295
               asPathPrepend:
                 type: integer
-                description: Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s backends. A value of 0 is the same as omitting the field.
+                description: Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. The frr-k8s backends require frr-k8s 0.0.27 or later. A value of 0 is the same as omitting the field.
                 format: int32
                 minimum: 0
                 maximum: 10

@@ -2232,6 +2232,17 @@ webhooks:
     scope: '*'
   sideEffects: None
   timeoutSeconds: 3
+- name: configmapvalidationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: {{ .Release.Namespace }}
+      path: /validate--v1-configmap
+  failurePolicy: Ignore
+  sideEffects: None
+  timeoutSeconds: 3
 ---
 apiVersion: apps/v1
 kind: Deployment
