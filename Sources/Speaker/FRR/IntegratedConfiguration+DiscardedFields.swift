@@ -13,8 +13,11 @@ extension IntegratedConfiguration {
     -> [ConfigurationWarning]
   {
     guard sent != stored else { return [] }
-    let peers = routers.flatMap(\.neighbors).map(\.peer)
-    return zip(peers, zip(sent.neighbors, stored.neighbors)).flatMap { peer, neighbor in
+    // Inherited routers and neighbors follow the generated ones.
+    let pairs = zip(routers, zip(sent.neighborsByRouter, stored.neighborsByRouter)).flatMap {
+      zip($0.neighbors.map(\.peer), zip($1.0, $1.1))
+    }
+    return pairs.flatMap { peer, neighbor in
       neighbor.0.settings.subtracting(neighbor.1.settings).sorted().map { name in
         ConfigurationWarning(
           object: peer.source, reason: .unsupportedByBackend, field: name,
@@ -26,8 +29,8 @@ extension IntegratedConfiguration {
 }
 
 extension FRRConfiguration.Spec {
-  fileprivate var neighbors: [FRRConfiguration.Neighbor] {
-    (bgp?.routers ?? []).flatMap { $0.neighbors ?? [] }
+  fileprivate var neighborsByRouter: [[FRRConfiguration.Neighbor]] {
+    (bgp?.routers ?? []).map { $0.neighbors ?? [] }
   }
 }
 
