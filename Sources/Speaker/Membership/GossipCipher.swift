@@ -30,7 +30,7 @@ struct GossipCipher {
   init?(keys: [GossipKey]) {
     guard let first = keys.first else { return nil }
     primaryKey = first
-    ciphers = keys.flatMap(\.allForms).compactMap { key in
+    ciphers = keys.flatMap(\.forms).compactMap { key in
       AESGCM(key: key.bytes).map { (key: key, cipher: $0) }
     }
   }

@@ -11,16 +11,14 @@ package struct GossipKey: Sendable, Equatable {
 
   /// The form that members of this implementation use with each other.
   let defaultForm: Form
-  /// The forms to try with a member whose form is unknown, starting with ``defaultForm``.
-  let likelyForms: [Form]
-  let allForms: [Form]
+  /// All forms, starting with ``defaultForm``.
+  let forms: [Form]
 
   /// Creates a key that has a single form. Returns nil if `bytes` is not 16, 24 or 32 bytes long.
   package init?(bytes: [UInt8]) {
     guard [16, 24, 32].contains(bytes.count) else { return nil }
     defaultForm = Form(bytes: bytes)
-    likelyForms = [defaultForm]
-    allForms = likelyForms
+    forms = [defaultForm]
   }
 
   /// Derives the forms that the releases of upstream MetalLB derive from a secret. Each release supports only one.
@@ -29,14 +27,11 @@ package struct GossipKey: Sendable, Equatable {
   /// |---|---|
   /// | 0.16.2 and later | The SHA-256 digest of the secret |
   /// | 0.14 to 0.16.1 | The secret followed by the SHA-256 digest of the empty string, cut to 32 bytes |
-  /// | 0.13 and earlier | The same, cut to 16 bytes |
   ///
-  /// The short form is weaker and exposes a part of the secret to brute force, so it is sent only to members that use it.
+  /// The 16-byte form of 0.13 and earlier is not supported. Accepting it would weaken the key of every cluster.
   package init(secret: [UInt8]) {
-    let padded = secret + SHA256Digest(of: []).bytes
-    defaultForm = Form(bytes: Array(padded.prefix(32)))
-    likelyForms = [defaultForm, Form(bytes: SHA256Digest(of: secret).bytes)]
-    allForms = likelyForms + [Form(bytes: Array(padded.prefix(16)))]
+    defaultForm = Form(bytes: Array((secret + SHA256Digest(of: []).bytes).prefix(32)))
+    forms = [defaultForm, Form(bytes: SHA256Digest(of: secret).bytes)]
   }
 }
 

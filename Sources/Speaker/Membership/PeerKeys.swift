@@ -7,7 +7,7 @@
 /// |---|---|
 /// | Has metadata, and has not rejected a key | The default form of the primary key |
 /// | Has sent a message since its last incarnation began | The key of its latest message |
-/// | Any other | Each of the primary key's ``GossipKey/likelyForms`` |
+/// | Any other | Each of the primary key's ``GossipKey/forms`` |
 ///
 /// The first row ends a rotation: two members that both followed the second row would keep the old key in use.
 ///
@@ -29,7 +29,7 @@ struct PeerKeys: Sendable {
     let peer = peers[address] ?? Peer()
     if peer.hasMetadata, !peer.hasRejectedKey { return [cipher.primaryKey.defaultForm] }
     if let key = peer.latestKey, cipher.contains(key) { return [key] }
-    return cipher.primaryKey.likelyForms
+    return cipher.primaryKey.forms
   }
 
   /// Records a new incarnation of a member, which can be another release at the same address.

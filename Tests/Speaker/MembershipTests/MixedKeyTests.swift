@@ -11,7 +11,6 @@ struct MixedKeyTests {
     case current
     /// A release of this implementation that has only the default form.
     case earlier
-    case upstream013
     case upstream0161
     case upstream0162
 
@@ -21,13 +20,12 @@ struct MixedKeyTests {
       to configuration: inout MembershipStateMachine.Configuration, secret: String = "first secret"
     ) throws {
       let key = GossipKey(secret: Array(secret.utf8))
-      let forms = try key.allForms.map { try #require(GossipKey(bytes: $0.bytes)) }
+      let forms = try key.forms.map { try #require(GossipKey(bytes: $0.bytes)) }
       configuration.metadata = [.current, .earlier].contains(self) ? [1] : []
       switch self {
       case .current: configuration.keys = [key]
       case .earlier, .upstream0161: configuration.keys = [forms[0]]
       case .upstream0162: configuration.keys = [forms[1]]
-      case .upstream013: configuration.keys = [forms[2]]
       }
     }
   }
@@ -88,7 +86,7 @@ struct MixedKeyTests {
     #expect(simulation.probeFailures == [])
   }
 
-  @Test(arguments: [Release.earlier, .upstream0161, .upstream0162])
+  @Test(arguments: Release.others)
   func `A member that is known only through gossip is reached over UDP`(release: Release) throws {
     var simulation = try Simulation(nodes: 3, seed: 1) { configuration, index in
       try (index == 2 ? release : .current).apply(to: &configuration)
@@ -142,19 +140,8 @@ struct MixedKeyTests {
     for datagram in simulation.recordedDatagrams ?? [] { _ = try format.open(datagram: datagram) }
   }
 
-  @Test func `The short form is not sent unless a member uses it`() throws {
-    var simulation = try makeCluster([.current, .upstream0162, .upstream0162])
-    simulation.recordedDatagrams = []
-    simulation.kill(0)
-    try simulation.boot(0, peers: 1..<2)
-    simulation.run(for: .seconds(10))
-    let format = try #require(simulation.nodes[0].stateMachine?.format)
-    let keys = try simulation.recordedDatagrams?.map { try format.open(datagram: $0).key }
-    #expect(Set(keys?.map { $0?.bytes.count } ?? []) == [32])
-  }
-
   /// An upstream speaker reads the secret only when it starts, so it keeps the old key after the others have switched.
-  @Test(arguments: [Release.upstream013, .upstream0161, .upstream0162])
+  @Test(arguments: [Release.upstream0161, .upstream0162])
   func `A key is rotated in a mixed cluster`(release: Release) throws {
     var simulation = try makeCluster([.current, .current, .current, release])
     let old = simulation.nodes[0].configuration.keys[0]

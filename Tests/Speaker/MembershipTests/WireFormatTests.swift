@@ -33,12 +33,11 @@ struct WireFormatTests {
     }
   }
 
-  @Test func `A secret has the form of each upstream release`() {
+  @Test func `A secret has the form of each upstream release since 0.14`() {
     #expect(
-      GossipKey(secret: Array("abc".utf8)).allForms.map(\.bytes) == [
+      GossipKey(secret: Array("abc".utf8)).forms.map(\.bytes) == [
         bytes("616263 e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b78"),
         bytes("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"),
-        bytes("616263 e3b0c44298fc1c149afbf4c899"),
       ])
   }
 

@@ -136,13 +136,12 @@ struct SerfTests {
     }
   }
 
-  /// The keys that upstream 0.16.2 and 0.13 derive from the secret `abc`, in base64.
-  @Test(
-    arguments: ["ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0=", "YWJj47DEQpj8HBSa+/TImQ=="],
-    [false, true])
-  func `Gossip works with agents that use another form of the secret`(
-    form: String, hasMetadata: Bool
-  ) async throws {
+  @Test(arguments: [false, true])
+  func `Gossip works with agents that use another form of the secret`(hasMetadata: Bool)
+    async throws
+  {
+    // The key that upstream 0.16.2 derives from the secret `abc`.
+    let form = "ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0="
     // Like an upstream speaker, an agent with protocol 2 has no metadata.
     let options = hasMetadata ? [] : ["-protocol=2"]
     let key = Array(try #require(Data(base64Encoded: form)))
