@@ -13,6 +13,10 @@ import Testing
     var schemaOnlyFields: Set<String> = []
     var testDescription: String { resource.kind }
 
+    func isInType(_ field: String) -> Bool {
+      !schemaOnlyFields.contains { field.contains(".\($0)") }
+    }
+
     init<Kind: KubernetesResource>(_ kind: Kind.Type, schemaOnlyFields: Set<String> = []) {
       self.kind = kind
       resource = Kind.resource
@@ -50,9 +54,7 @@ import Testing
     var inSchema: Set<String> = []
     Self.collectFields(
       of: try #require(version["schema"]?["openAPIV3Schema"]), at: "", into: &inSchema)
-    inSchema = inSchema.filter { field in
-      !row.schemaOnlyFields.contains { field.contains(".\($0)") }
-    }
+    inSchema = inSchema.filter(row.isInType)
     let inType = try row.fields()
     let free = inType.filter { $0.hasSuffix(": any") }.map { $0.dropLast(5) }
     inSchema = inSchema.filter { field in

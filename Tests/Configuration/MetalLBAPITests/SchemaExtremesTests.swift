@@ -76,7 +76,8 @@ import Testing
         let losesStatus =
           extreme.field.hasPrefix("status.") && decoded["status"]?.objectValue == nil
         let losesValue =
-          extreme.category == .unknown && !decoded.jsonText.contains(extreme.fieldValue.jsonText)
+          extreme.category == .unknown && row.isInType(extreme.field)
+          && !decoded.jsonText.contains(extreme.fieldValue.jsonText)
         if losesStatus || losesValue { failures.append("\(extreme): the value is dropped") }
       } catch {
         failures.append("\(extreme): \(error.plainText)")
