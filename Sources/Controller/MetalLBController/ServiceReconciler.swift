@@ -260,11 +260,15 @@ final class ServiceReconciler: Reconciler {
       hasChanged = state.convergence.allocator.availabilityGeneration != before
       guard state.retentionRecord == .restored else { return (nil, nextExpiry) }
       // A Service has no claim while it or its pool is unreadable, but it has not been deleted.
-      for (index, entry) in entries.enumerated() where entry.kind == .retained {
-        let isKept =
-          state.convergence.mayBeMissingPools
-          && services.lookup(entry.service).ifPresent?.ingressIPs.isEmpty == false
-        if isKept || unreadable.contains(entry.service) { entries[index].retainedSince = nil }
+      let mayBeMissingPools = state.convergence.mayBeMissingPools
+      func exists(_ service: NamespacedName) -> Bool {
+        unreadable.contains(service)
+          || mayBeMissingPools && services.lookup(service).ifPresent?.ingressIPs.isEmpty == false
+      }
+      entries.removeAll { $0.kind == .restored && exists($0.service) }
+      for (index, entry) in entries.enumerated()
+      where entry.kind == .retained && exists(entry.service) {
+        entries[index].retainedSince = nil
       }
       return (entries, nextExpiry)
     }
