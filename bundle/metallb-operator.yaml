@@ -3972,7 +3972,7 @@ spec:
                       type: string
                   exclusionLabelPolicy:
                     type: string
-                    description: 'How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce addresses. With "Ignore", the label has no effect. If this field is omitted, the label is honored, with one exception: if all nodes are labeled control plane nodes when the speakers are first deployed, control plane nodes announce, even after workers have joined. If the operator runs with IGNORE_EXCLUDE_LB=true, the default is "Ignore" instead.'
+                    description: 'How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor" (the default), labeled nodes do not announce addresses. With "Ignore", the label has no effect. The default has one exception: if this field is omitted and all nodes are labeled control plane nodes when the speakers are first deployed, control plane nodes announce, even after workers have joined. If the operator runs with IGNORE_EXCLUDE_LB=true, the default is "Ignore" instead.'
                     enum:
                     - Honor
                     - Ignore

@@ -1884,7 +1884,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.exclusionLabelPolicy
         displayName: Exclusion Label Policy
-        description: 'How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce addresses. With "Ignore", the label has no effect. If this field is omitted, the label is honored, with one exception: if all nodes are labeled control plane nodes when the speakers are first deployed, control plane nodes announce, even after workers have joined. If the operator runs with IGNORE_EXCLUDE_LB=true, the default is "Ignore" instead.'
+        description: 'How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor" (the default), labeled nodes do not announce addresses. With "Ignore", the label has no effect. The default has one exception: if this field is omitted and all nodes are labeled control plane nodes when the speakers are first deployed, control plane nodes announce, even after workers have joined. If the operator runs with IGNORE_EXCLUDE_LB=true, the default is "Ignore" instead.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Honor
         - urn:alm:descriptor:com.tectonic.ui:select:Ignore
