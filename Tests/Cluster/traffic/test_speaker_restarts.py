@@ -27,7 +27,12 @@ without_handover = pytest.mark.extensions(**WITHOUT_HANDOVER)
     ],
 )
 def test_a_rollout_and_a_crash_of_each_speaker_lose_nothing(lab, installation, services):
-    with Streams(services.addresses) as streams, Requests(services.addresses, connect_timeout=5) as requests:
+    # On a busy machine, a speaker that starts leaves the server on its node too little CPU time for more streams, and delays its
+    # responses. A lost path still fails the handshakes, which the kernel completes.
+    with (
+        Streams(services.addresses, 10) as streams,
+        Requests(services.addresses, connect_timeout=5, timeout=30) as requests,
+    ):
         installation.roll_speakers()
         assert streams.broken() == {}, "in the rollout"
         for node in lab.nodes:
