@@ -303,7 +303,12 @@ let groups: [[Target]] = [
           "ErrorText", "NetworkAddresses", "Timekeeping", "BGPMessages", "BGP", "LinuxNetwork",
           coreMetrics, logging, nioCore, nioPosix, serviceLifecycle,
         ]),
-      pure("HostRules", ["NetworkAddresses", "KubernetesAPI", "ClusterConfiguration"]),
+      pure(
+        "NodeRules",
+        [
+          "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "Layer2",
+          "Announcement",
+        ]),
       pure("PathTracing", ["NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "Layer2"]),
       pure(
         "FRR", ["NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "BGP"]),
@@ -323,7 +328,7 @@ let groups: [[Target]] = [
           "MetalLBAPI",
           "LegacyConfiguration", "ClusterConfiguration", "Announcement", "LinuxNetwork",
           "Layer2Transport", "Membership", "MembershipTransport", "BGP", "BGPMessages",
-          "BGPTransport", "FRR", "FRRControl", "HostRules", "PathTracing",
+          "BGPTransport", "FRR", "FRRControl", "NodeRules", "PathTracing",
           "KubernetesClient", "ControllerRuntime", "ConfigurationWatch", asyncHTTPClient,
           coreMetrics, logging, metrics, nioCore, nioHTTP1, serviceLifecycle,
         ]),
@@ -351,6 +356,7 @@ let groups: [[Target]] = [
           "CompactCollections", "NetworkAddresses", "KubernetesAPI", "MetalLBAPI",
           "ClusterConfiguration", "Layer2",
           "KubernetesYAML", "BGP", "Membership", "SeededRandomness", "Cryptography", "GoldenFiles",
+          "NodeRules",
         ], exclude: ["Golden"]),
       tests(
         "Layer2Transport",
@@ -376,7 +382,12 @@ let groups: [[Target]] = [
           "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "BGP",
           "FRRTesting", "GoldenFiles", "SeededRandomness", subprocess,
         ], exclude: ["Golden"]),
-      tests("HostRules", ["NetworkAddresses", "KubernetesAPI", "ClusterConfiguration"]),
+      tests(
+        "NodeRules",
+        [
+          "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "Announcement",
+          "SeededRandomness",
+        ]),
       tests("PathTracing", ["NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "Layer2"]),
       tests(
         "FRRControl",
@@ -395,11 +406,12 @@ let groups: [[Target]] = [
           "ConfigurationWatch",
           "KubernetesClient",
           "ControllerRuntime", "MetalLBController", "KubernetesTesting", "LabCluster", "ManualTime",
-          "NamespaceTesting", "FRR", "HostRules", "FuzzTargets", "PathTracing", "ServiceAssignment",
+          "NamespaceTesting", "FRR", "NodeRules", "FuzzTargets", "PathTracing", "ServiceAssignment",
           "FRRControl", "FRRTesting", "ClusterConfiguration", "KubernetesYAML",
-          "BFD", "OperatorRendering", coreMetrics, logging, nioCore, nioPosix, serviceLifecycle,
+          "BFD", "OperatorRendering", "GoldenFiles", coreMetrics, logging, nioCore, nioPosix,
+          serviceLifecycle,
           .product(name: "ServiceLifecycleTestKit", package: "swift-service-lifecycle"),
-        ], exclude: ["spec-fields.yaml"]),
+        ], exclude: ["Golden", "spec-fields.yaml"]),
       tests("SpeakerSimulation", ["Membership", "NetworkAddresses", "SeededRandomness"]),
     ]),
   group(
@@ -468,7 +480,7 @@ let groups: [[Target]] = [
       pure(
         "Diagnosis",
         [
-          "Announcement", "ChangePlanning", "ClusterConfiguration", "ClusterModel", "HostRules",
+          "Announcement", "ChangePlanning", "ClusterConfiguration", "ClusterModel", "NodeRules",
           "IPAllocation", "KubernetesAPI", "MetalLBAPI", "NetworkAddresses", "OperatorRendering",
           "ServiceAssignment",
         ]),
@@ -510,7 +522,7 @@ let groups: [[Target]] = [
           "ErrorText", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
           "LegacyConfiguration", "OperatorRendering", "KubectlPlugin", "ChangePlanning",
           "LinuxNetwork", "Timekeeping", "ClusterConfiguration", "CProcess",
-          "KubernetesClient", "ControllerRuntime", "FRR", "FRRControl", "HostRules", "HTTPServing",
+          "KubernetesClient", "ControllerRuntime", "FRR", "FRRControl", "NodeRules", "HTTPServing",
           "WebhookServer", "PrometheusMetrics",
           "MetalLBController", "MetalLBSpeaker", "MetalLBOperator", "OperatorPlanning",
           argumentParser, logging,
@@ -594,7 +606,7 @@ let groups: [[Target]] = [
       name: "SpeakerSimulation",
       dependencies: [
         "NetworkAddresses", "Layer2", "Membership", "KubernetesAPI", "ClusterConfiguration",
-        "MetalLBAPI", "Announcement", "BGP", "SeededRandomness", heapModule,
+        "MetalLBAPI", "Announcement", "NodeRules", "BGP", "SeededRandomness", heapModule,
       ],
       path: "Tests/Support/SpeakerSimulation", swiftSettings: settings),
     .target(
@@ -611,7 +623,7 @@ let groups: [[Target]] = [
       dependencies: [
         "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration",
         "ServiceAssignment", "Layer2", "BGP", "BFD", "Membership", "Announcement",
-        "SeededRandomness",
+        "NodeRules", "SeededRandomness",
       ],
       path: "Tests/Support/FuzzTargets", swiftSettings: settings),
     .testTarget(
@@ -675,7 +687,8 @@ let targets = part(of: groups.flatMap { $0 })
 // Optimization makes the simulations three times as fast, which repays its compile time only for the long ones. Assertions stay on.
 if Context.environment["METALLB_OPTIMIZE_SIMULATIONS"] == "1" {
   let simulated: Set = [
-    "Membership", "MembershipTests", "SpeakerSimulation", "Announcement", "IPAllocation",
+    "Membership", "MembershipTests", "SpeakerSimulation", "Announcement", "NodeRules",
+    "IPAllocation",
     "IPAllocationTests", "ServiceAssignment", "NetworkAddresses", "SeededRandomness",
   ]
   for target in targets where simulated.contains(target.name) {

@@ -122,6 +122,7 @@ nav:
   - Helm values: reference/helm-values.md
   - reference/permissions.md
   - reference/selection.md
+  - reference/node-rules.md
   - reference/limits.md
   - reference/release-contents.md
   - reference/tested.md

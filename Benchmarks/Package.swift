@@ -55,7 +55,7 @@ let package = Package(
     executable(
       "host-rules-benchmark", directory: "HostRulesBenchmark",
       [
-        "NetworkAddresses", "KubernetesAPI", "HostRules", "LinuxNetwork", "MetalLBSpeaker",
+        "NetworkAddresses", "KubernetesAPI", "NodeRules", "LinuxNetwork", "MetalLBSpeaker",
         "NamespaceTesting",
       ]),
     executable(

@@ -1,5 +1,5 @@
 import Glibc
-import HostRules
+import NodeRules
 import KubernetesAPI
 import LinuxNetwork
 import MetalLBSpeaker
@@ -14,9 +14,9 @@ let runs = CommandLine.arguments.dropFirst(2).first.flatMap { Int($0) } ?? 10
 let packets = 200_000
 
 /// Returns a Service with a dedicated address, two ports, and endpoints.
-func service(_ number: Int) -> HostedService {
+func service(_ number: Int) -> PingService {
   let address = IPAddress.v4(IPv4Address(rawValue: 0x0a63_0000 + UInt32(number)))
-  return HostedService(
+  return PingService(
     addresses: [address], announcedAddresses: [address],
     ports: [HostPort(.tcp, 80), HostPort(.udp, 53)])
 }
@@ -47,13 +47,23 @@ func measureForwarding(from client: TestNamespace) async throws -> Duration {
   }
 }
 
-func measureCommit(_ transaction: NetfilterTransaction, in node: TestNamespace) async throws
-  -> Duration
-{
-  try await NetworkThread.run(name: "node", in: node.networkNamespace) {
+/// Makes the node's table match the entries, and returns the time that this takes. Nil removes the table.
+func measureWrite(
+  _ entries: [IPAddress: Set<PingElement>]?,
+  with writer: inout TableWriter<IPAddress, Set<PingElement>>,
+  in node: TestNamespace
+) async throws -> Duration {
+  let duration: Duration
+  (writer, duration) = try await NetworkThread.run(name: "node", in: node.networkNamespace) {
+    [writer] in
+    var (writer, report) = (writer, WriteReport())
     let socket = try NetfilterSocket()
-    return try ContinuousClock().measure { try socket.commit(transaction) }
+    let duration = try ContinuousClock().measure {
+      try writer.write(PingTable().table(for: entries), through: socket, now: .now, report: &report)
+    }
+    return (writer, duration)
   }
+  return duration
 }
 
 extension Duration {
@@ -80,30 +90,30 @@ try await TestNamespace.with(3) { namespaces in
     "table ip proxy { chain services { type nat hook prerouting priority dstnat; tcp dport 1 dnat to 10.0.2.2; }; }"
   )
 
-  var (rules, table) = (HostRules(), HostTable())
+  var (rules, writer) = (PingPlanner(), TableWriter<IPAddress, Set<PingElement>>())
   let now = ContinuousClock.now
   for number in 0..<count { rules.update(service(number), of: serviceName(number), now: now) }
-  let whole = table.transaction(rules.nextChange(now: now))
+  let whole = rules.plan(now: now)
   print(
-    "write the full table with \(count) addresses: \(try await measureCommit(whole, in: node).inMilliseconds)"
+    "write the full table with \(count) addresses: \(try await measureWrite(whole, with: &writer, in: node).inMilliseconds)"
   )
 
   var changes: [Duration] = []
   for number in count..<count + 100 {
     let begin = ContinuousClock.now
     rules.update(service(number), of: serviceName(number), now: now)
-    let transaction = table.transaction(rules.nextChange(now: now))
+    let entries = rules.plan(now: now)
     let planned = ContinuousClock.now - begin
-    changes.append(planned + (try await measureCommit(transaction, in: node)))
+    changes.append(planned + (try await measureWrite(entries, with: &writer, in: node)))
   }
   changes.sort()
   print("add one address: p50 \(changes[50].inMilliseconds), p99 \(changes[98].inMilliseconds)")
 
   var differences: [Double] = []
   for _ in 0..<runs {
-    _ = try await measureCommit(.removing(table: HostTable.name), in: node)
+    _ = try await measureWrite(nil, with: &writer, in: node)
     let without = try await measureForwarding(from: client)
-    _ = try await measureCommit(whole, in: node)
+    _ = try await measureWrite(whole, with: &writer, in: node)
     let with = try await measureForwarding(from: client)
     differences.append((with / without - 1) * 100)
     print(

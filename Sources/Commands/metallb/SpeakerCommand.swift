@@ -3,7 +3,7 @@ import CProcess
 import ClusterConfiguration
 import Glibc
 import HTTPServing
-import HostRules
+import NodeRules
 import KubernetesClient
 import LegacyConfiguration
 import Logging

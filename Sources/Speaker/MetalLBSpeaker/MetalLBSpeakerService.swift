@@ -5,6 +5,7 @@ package import CoreMetrics
 import KubernetesAPI
 package import KubernetesClient
 package import Logging
+import NodeRules
 import ServiceLifecycle
 package import Timekeeping
 
@@ -13,7 +14,8 @@ package import Timekeeping
 /// ```
 ///  configuration, Nodes, Pods ─┐                  ┌─▶ Layer2Reconciler ─▶ Layer2Backend ─▶ ARP, NDP, probes
 ///  Services, EndpointSlices ───┼─▶ CoreReconciler ┼─▶ BGPReconciler ────▶ BGPBackend ────▶ routers
-///  gossip, probe results ──────┘                  └─▶ SpeakerGossip ────▶ metadata
+///  gossip, probe results ──────┘                  ├─▶ SpeakerGossip ────▶ metadata
+///                                                 └─▶ NodeRulesReconciler ─▶ KernelRules ─▶ nftables
 /// ```
 ///
 /// The components live as long as the process, so handlers may hold strong references to them.
@@ -96,8 +98,10 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     let pod = CurrentPod(options.podName, namespace: options.namespace, client: client)
     manager.add(services: [recorder] + informers.backgroundServices + [gossip])
 
-    let core = SpeakerCore(
-      manager: manager, settings: .init(options, toleratedOutage: gossip.toleratedOutage))
+    let inheritance = KernelRules.inheritance(of: options.nodeFeatures)
+    var settings = SpeakerStateMachine.Settings(options, toleratedOutage: gossip.toleratedOutage)
+    settings.inheritsHandoverRules = inheritance.hasHandoverTables
+    let core = SpeakerCore(manager: manager, settings: settings)
     recorder.deferEvents { queued in
       core.isBusy || queued > AnnouncementBurst.backlogThreshold && core.shouldPauseBacklogs
     }
@@ -111,31 +115,17 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       namespace: options.namespace,
       speakerPods: informers.speakerPods, time: time)
 
-    let usesNftables =
-      options.hasICMPReplies || options.hasConnectionHandover || options.hasReturnPaths
-    let dataPlane = DataPlaneDetector(
-      manager: manager, node: options.nodeName, informers: informers,
-      keepsPolling: options.hasICMPReplies || options.hasReturnPaths)
-    let nftables = NftablesSupport(
-      node: options.nodeName, informers: informers, dataPlane: dataPlane, recorder: recorder,
+    let kubeProxy = KubeProxyClient { [node = options.nodeName] in
+      informers.node(named: node).map { NodeState($0).addresses } ?? []
+    }
+    let reporter = NodeRulesReporter(
+      node: options.nodeName, informers: informers, recorder: recorder, metrics: metricsFactory,
+      hasHandover: options.hasConnectionHandover, configurationChecks: core.configurationChecks,
       logger: logger)
-    let hostRules =
-      options.hasICMPReplies
-      ? HostRulesReconciler(
-        manager: manager, node: options.nodeName, nftables: nftables, core: core)
-      : nil
-    let handover =
-      options.hasConnectionHandover
-      ? HandoverReconciler(
-        manager: manager, nftables: nftables, gossip: gossip, core: core, metrics: metricsFactory)
-      : nil
-    let bypass =
-      options.hasConnectionHandover
-      ? BypassReconciler(manager: manager, nftables: nftables, core: core) : nil
-    let returnPaths =
-      options.hasReturnPaths
-      ? ReturnPathReconciler(manager: manager, options: options, nftables: nftables, core: core)
-      : nil
+    let nodeRules = NodeRulesReconciler(
+      manager: manager, options: options, inheritance: inheritance, informers: informers,
+      kubeProxy: kubeProxy,
+      reporter: reporter, submitToSpeaker: { core.submit($0) })
     let statuses = StatusContext(
       client: client, pod: pod,
       ownState: OwnConfigurationState(
@@ -151,33 +141,22 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       recorder: recorder)
     let nodeState = NodeStateReconciler(
       manager: manager, options: options, client: client,
-      informers: informers, core: core, layer2: layer2, bgp: bgp, handover: handover,
-      dataPlane: dataPlane, stateWriter: stateWriter)
+      informers: informers, core: core, layer2: layer2, bgp: bgp, nodeRules: nodeRules,
+      stateWriter: stateWriter)
     let configuration = ConfigurationReconciler(
       manager: manager, options: options, core: core, informers: informers,
       configurationCheck: .init(
-        layer2: layer2, bgp: bgp, returnPaths: returnPaths,
-        otherWarnings: { [hostRules?.warning].compactMap(\.self) },
+        layer2: layer2, bgp: bgp, nodeRules: reporter,
         stateWriter: stateWriter), recorder: recorder, metrics: metrics)
     let coreReconciler = CoreReconciler(
       manager: manager, core: core, informers: informers, gossip: gossip, layer2: layer2, bgp: bgp,
-      metrics: metrics, fetchProxyStatus: backends.fetchKubeProxySyncStatus)
+      nodeRules: nodeRules, metrics: metrics,
+      fetchProxyStatus: backends.fetchKubeProxySyncStatus ?? kubeProxy.fetchSyncStatus)
 
     manager.add(services: layer2.backgroundServices + (bgp?.backgroundServices ?? []))
     manager.add(layer2.statusWriter.reconcilers + (bgp?.statusReconcilers ?? []), name: "status")
-    if usesNftables {
-      manager.add(services: [
-        NftablesSupport.Cleanup(
-          bypass: bypass, hostRules: hostRules, handover: handover, returnPaths: returnPaths,
-          core: core,
-          workload: workload)
-      ])
-    }
-    manager.add(dataPlane, name: "dataPlane")
-    if let hostRules { manager.add(hostRules, name: "hostRules") }
-    if let handover { manager.add(handover, name: "handover") }
-    if let bypass { manager.add(bypass, name: "bypass") }
-    if let returnPaths { manager.add(returnPaths, name: "returnPaths") }
+    manager.add(services: [NodeRulesReconciler.Cleanup(reconciler: nodeRules, workload: workload)])
+    manager.add(nodeRules, name: "nodeRules")
     manager.add(nodeState, name: "nodeState")
     manager.add(configuration, name: "configuration")
     manager.add(layer2, name: "layer2")
@@ -187,7 +166,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       SpeakerLifecycle(
         core: core, coreReconciler: coreReconciler, configuration: configuration, layer2: layer2,
         bgp: bgp, informers: informers,
-        gossip: gossip, handover: handover, workload: workload, stateWriter: stateWriter,
+        gossip: gossip, nodeRules: nodeRules, workload: workload, stateWriter: stateWriter,
         onReady: onReady)
     ])
     return manager

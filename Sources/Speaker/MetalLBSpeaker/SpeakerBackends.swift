@@ -12,7 +12,8 @@ struct SpeakerBackends: Sendable {
   var bgp: (any BGPBackend)?
   var bfd: BFDDaemon?
   var readConnections: @Sendable () -> KernelConnections = { .current }
-  var fetchKubeProxySyncStatus: KubeProxyClient.StatusReader = KubeProxyClient().fetchSyncStatus
+  /// Replaces the requests to kube-proxy, if it is set.
+  var fetchKubeProxySyncStatus: KubeProxyClient.StatusReader?
   var runProbe: TCPProbe.Runner = { await $0.run() }
 }
 

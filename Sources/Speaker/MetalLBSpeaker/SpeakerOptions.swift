@@ -1,5 +1,5 @@
 package import ClusterConfiguration
-package import HostRules
+package import NodeRules
 import LegacyConfiguration
 
 /// The options of `metallb speaker`, from flags and environment variables (see the command's help). The defaults match
@@ -64,6 +64,15 @@ package struct SpeakerOptions: Sendable, Hashable {
 
   /// The `spec.loadBalancerClass` of the Services to handle, or nil to handle Services without a class.
   var handledClass: String? { loadBalancerClass.isEmpty ? nil : loadBalancerClass }
+
+  /// The features whose rules this speaker keeps in the kernel.
+  var nodeFeatures: Set<NodeFeature> {
+    let enabled: [NodeFeature: Bool] = [
+      .bypass: hasConnectionHandover, .handover: hasConnectionHandover, .ping: hasICMPReplies,
+      .returnPaths: hasReturnPaths,
+    ]
+    return Set(enabled.filter(\.value).keys)
+  }
 
   package init(namespace: String, nodeName: String) {
     self.namespace = namespace

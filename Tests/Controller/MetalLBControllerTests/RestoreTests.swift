@@ -174,11 +174,11 @@ struct RestoreTests {
     @Test func `Hundreds of Services that are restored before their pools get their old addresses`()
       async throws
     {
-      // A quarter would fit into one of the two pools.
-      let count = TestEnvironment.runsAllCases ? 500 : 280
+      // The Services need both pools.
+      let (count, length) = TestEnvironment.runsAllCases ? (500, 24) : (125, 26)
       try await withHarness { harness in
         let namespace = harness.cluster.namespace
-        let pools = [("gold", "203.0.113.0/24"), ("silver", "198.51.100.0/24")]
+        let pools = [("gold", "203.0.113.0/\(length)"), ("silver", "198.51.100.0/\(length)")]
         for (name, range) in pools { try await harness.createPool(name, [range]) }
         let backup = try await harness.withController {
           for index in 0..<count { try await createService("web-\(index)", in: harness) }

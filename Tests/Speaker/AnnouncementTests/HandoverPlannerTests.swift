@@ -5,6 +5,7 @@ import KubernetesAPI
 import Membership
 import MetalLBAPI
 import NetworkAddresses
+import NodeRules
 import Testing
 
 @Suite struct HandoverPlannerTests {
@@ -134,9 +135,9 @@ import Testing
     peers.update(["a": node(first, .dead), "b": node(second)], now: start)
     peers.update([:], now: start + .seconds(1))
     #expect(peers.all.mapValues(\.isSilent) == ["a": true, "b": true])
-    peers.update([:], now: start + HandoverPeers.silenceTimeout)
+    peers.update([:], now: start + NodeRulesStateMachine.patience)
     #expect(peers.all.mapValues(\.isSilent) == ["b": true])
-    peers.update(["b": node(second)], now: start + HandoverPeers.silenceTimeout)
+    peers.update(["b": node(second)], now: start + NodeRulesStateMachine.patience)
     #expect(peers.all.mapValues(\.isSilent) == ["b": false])
     #expect(peers.rejoinCount == 1)
   }
@@ -420,7 +421,7 @@ import Testing
   func `Draining requires that the next hops fit in a chain`(maxNextHops: Int?)
     throws
   {
-    let names = (1...HandoverChain.memberLimit + 1).map { "node\($0)" }
+    let names = (1...HandoverStatus.chainLimit + 1).map { "node\($0)" }
     var metadata = SpeakerMetadata()
     metadata.handover = status("10.0.0.1")
     let large = ClusterView(

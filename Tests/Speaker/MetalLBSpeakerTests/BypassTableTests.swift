@@ -1,7 +1,6 @@
-import HostRules
+import NodeRules
 import KubernetesAPI
 import LinuxNetwork
-import MetalLBAPI
 import NamespaceTesting
 import NetworkAddresses
 import Testing
@@ -45,7 +44,7 @@ struct BypassTableTests {
     }
 
     /// Returns the table for a Service with TCP and UDP port 80, whose Pod 1 is on a failed node.
-    func table(pods: Int = 4, sourceRanges: [String] = []) throws -> BypassTable {
+    func table(pods: Int = 4, sourceRanges: [String] = []) throws -> Bypass {
       var spec = Service.Spec()
       spec.ports = [.init(name: "t", port: 80), .init(name: "u", protocol: .udp, port: 80)]
       var bypass = Bypass()
@@ -55,20 +54,25 @@ struct BypassTableTests {
           metadata: ObjectMeta(), addressType: family == .ipv4 ? "IPv4" : "IPv6",
           endpoints: (1...count).map { .init(addresses: [pod($0)], nodeName: "node-\($0)") },
           ports: [.init(name: "t", port: 8080), .init(name: "u", port: 8080, protocol: .udp)])
-        bypass.addService(
+        let added = Bypass(
           addresses: [try #require(IPAddress(address))],
           ports: Service(metadata: ObjectMeta(), spec: spec).bypassablePorts,
           sourceRanges: sourceRanges, slices: [BackendSlice(slice, ports: slice.namedPorts)],
-          removed: [], failedNodes: ["node-1"])
+          removed: [], failedNodes: ["node-1"], at: .init(node: "node-2", labels: [:]))
+        bypass.translations.merge(added.translations) { $1 }
       }
-      return BypassTable(bypass, masqueradeMark: 0x20)
+      return bypass
     }
 
-    func install(_ table: BypassTable) async throws {
+    func install(_ bypass: Bypass, lifetime: Duration = BypassTable.elementLifetime) async throws {
       try await NetworkThread.run(name: "table", in: node.networkNamespace) {
-        let socket = try NetfilterSocket()
-        try socket.commit(table.transaction)
-        try table.restartConnections(through: socket)
+        var (writer, report) = (TableWriter<Bypass.Frontend, Bypass.Translation>(), WriteReport())
+        let table = BypassTable.table(for: bypass, masqueradeMark: 0x20, lifetime: lifetime)
+        try writer.write(table, through: NetfilterSocket(), now: .now, report: &report)
+        let routes = bypass.translations.flatMap { frontend, translation in
+          translation.avoidedPods.keys.map { Bypass.Route(frontend, to: $0) }
+        }
+        try KernelRules.restart(.translated(Set(routes)))
       }
     }
 
@@ -169,29 +173,38 @@ struct BypassTableTests {
     }
   }
 
-  @Test func `The translations expire without a speaker`() async throws {
-    try await withNetwork(.ipv4) { network in
-      var table = try network.table()
-      table.lifetime = .milliseconds(1)
-      try await network.install(table)
-      #expect(try await network.targets(ofFlows: 3) == ["\(network.pod(1)) 80": 3])
+  /// The stand-in for kube-proxy masquerades nothing, as if its mark had changed.
+  @Test(arguments: AddressFamily.allCases)
+  func `A translated connection is masqueraded without the help of kube-proxy`(
+    family: AddressFamily
+  ) async throws {
+    try await withNetwork(family) { network in
+      let length = family == .ipv4 ? "24" : "64 nodad"
+      try await network.node.run(
+        "sh", "-ec",
+        """
+        sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1
+        ip address delete \(network.pod(2))/\(family == .ipv4 ? 24 : 64) dev eth0
+        """)
+      try await network.client.run(
+        "sh", "-c", "ip address add \(network.pod(2))/\(length) dev eth0")
+      try await network.install(network.table(pods: 2))
+      try await network.client.run("bash", "-c", "echo >/dev/udp/\(network.service)/80")
+      var rows = ""
+      while rows.isEmpty {
+        rows = try await network.node.run(
+          "sh", "-c", "conntrack -L -d \(network.service) 2>/dev/null")
+      }
+      #expect(
+        rows.contains("src=\(network.pod(2)) dst=") && !rows.contains("dst=\(network.host(2)) "),
+        "\(rows)")
     }
   }
-}
 
-@Suite struct MasqueradeMarkTests {
-  @Test(
-    arguments: [
-      (#"{"IPTables":{"MasqueradeBit":14},"NFTables":{"MasqueradeBit":3}}"#, .kubeProxyNftables, 8),
-      (#"{"IPTables":{"MasqueradeBit":31}}"#, .kubeProxyIPTables, 1 << 31),
-      (#"{"iptables":{"masqueradeBit":0},"nftables":{"masqueradeBit":3}}"#, .kubeProxyIPTables, 1),
-      (#"{"iptables":{"masqueradeBit":32}}"#, .kubeProxyIPTables, nil),
-      (#"{"iptables":{"masqueradeBit":14}}"#, .kubeProxyNftables, nil),
-      (#"{"iptables":{"masqueradeBit":14}}"#, .kubeProxyIPVS, nil),
-    ] as [(String, DataPlane, UInt32?)])
-  func `The mark is the one of kube-proxy's mode`(settings: String, mode: DataPlane, mark: UInt32?)
-  {
-    let page = #"{"kubeproxy.config.k8s.io":\#(settings)}"#
-    #expect(BypassTable.masqueradeMark(inConfiguration: page, of: mode) == mark)
+  @Test func `The translations expire without a speaker`() async throws {
+    try await withNetwork(.ipv4) { network in
+      try await network.install(network.table(), lifetime: .milliseconds(1))
+      #expect(try await network.targets(ofFlows: 3) == ["\(network.pod(1)) 80": 3])
+    }
   }
 }

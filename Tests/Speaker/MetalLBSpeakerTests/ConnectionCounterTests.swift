@@ -1,4 +1,5 @@
 import NetworkAddresses
+import NodeRules
 import Testing
 
 @testable import MetalLBSpeaker

@@ -3,6 +3,7 @@ import Glibc
 import LinuxNetwork
 import NamespaceTesting
 import NetworkAddresses
+import NodeRules
 import Testing
 
 @testable import MetalLBSpeaker
@@ -24,7 +25,8 @@ final class HandoverNetwork {
   let serviceAddress: IPAddress
   let client: TestNamespace
   private let nodes: [TestNamespace]
-  private var tables: [HandoverTable]
+  private var tables: [HandoverTables]
+  private var nodesThatCountProbes: Set<Int> = []
   private var listeners: [Int32] = []
   private var descriptors: [Int32] = []
 
@@ -33,7 +35,7 @@ final class HandoverNetwork {
     serviceAddress = try #require(IPAddress(family == .ipv4 ? "192.0.2.200" : "fd00:2::200"))
     client = namespaces[0]
     nodes = Array(namespaces.dropFirst())
-    tables = nodes.map { _ in HandoverTable(family: family) }
+    tables = nodes.map { _ in HandoverTables() }
   }
 
   deinit { for descriptor in descriptors + listeners { close(descriptor) } }
@@ -118,14 +120,15 @@ final class HandoverNetwork {
 
   /// Simulates a speaker restart by discarding the node's in-memory record of its nftables table.
   func restartSpeaker(on node: Int, lifetime: Duration = .seconds(60)) {
-    tables[node - 1] = HandoverTable(family: family, elementLifetime: lifetime)
+    tables[node - 1] = HandoverTables()
+    tables[node - 1].elementLifetime = lifetime
   }
 
   /// Returns whether a node's table still has the rules from before ``restartSpeaker(on:lifetime:)``.
   func hasInheritedRules(on node: Int) async throws -> Bool {
     try await NetworkThread.run(name: "table", in: self[node].networkNamespace) {
-      [table = tables[node - 1]] in
-      table.hasInheritedRules(try NetfilterSocket())
+      [table = tables[node - 1], family] in
+      table.hasInheritedRules(family, try NetfilterSocket())
     }
   }
 
@@ -134,7 +137,7 @@ final class HandoverNetwork {
   func installRules(
     _ members: [Int], silent: [Int] = [], fallback: Int? = nil, on targets: [Int] = [1, 2, 3],
     now: ContinuousClock.Instant = .now
-  ) async throws -> [HandoverTable.UpdateResult] {
+  ) async throws -> [WriteReport] {
     func member(_ node: Int) throws -> HandoverChain.Member {
       HandoverChain.Member(
         node: "node\(node)", address: try #require(IPAddress(address(of: node))),
@@ -142,15 +145,17 @@ final class HandoverNetwork {
     }
     let chain = HandoverChain(
       try (members + silent).map(member), fallback: try fallback.map(member))
-    var reports: [HandoverTable.UpdateResult] = []
+    var reports: [WriteReport] = []
     for node in targets {
-      let policies = chain.policy(of: try member(node)).map { [serviceAddress: $0] } ?? [:]
+      var rules = HandoverRules()
+      rules.policies[serviceAddress] = chain.policy(of: try member(node))
+      if nodesThatCountProbes.contains(node) { rules.probeDestinations = [serviceAddress] }
       let (table, report) = try await NetworkThread.run(
         name: "table", in: self[node].networkNamespace
-      ) { [old = tables[node - 1]] in
-        var table = old
-        table.bridges = try NetworkInterface.all().bridgeMACAddresses
-        let report = try table.update(policies, through: NetfilterSocket(), now: now)
+      ) { [old = tables[node - 1], rules, link = try link(of: node)] in
+        var (table, rules, report) = (old, rules, WriteReport())
+        rules.setInterfaces(try NodeInterface.all(), links: [link.address])
+        try table.write(rules, through: NetfilterSocket(), now: now, report: &report)
         return (table, report)
       }
       tables[node - 1] = table
@@ -166,9 +171,7 @@ final class HandoverNetwork {
   }
 
   /// Makes a node count the probes for the Service, once ``installRules(_:silent:fallback:on:now:)`` is called.
-  func expectProbes(on node: Int) throws {
-    tables[node - 1].probeDestinations = [try link(of: node): serviceAddress]
-  }
+  func expectProbes(on node: Int) { nodesThatCountProbes.insert(node) }
 
   func sendProbe(from sender: Int, to receiver: Int) async throws {
     let probe = HandoverProbe(via: try link(of: receiver).address, to: serviceAddress, port: 80)
@@ -177,8 +180,8 @@ final class HandoverNetwork {
 
   func probeCount(on node: Int) async throws -> UInt64? {
     try await NetworkThread.run(name: "table", in: self[node].networkNamespace) {
-      [table = tables[node - 1]] in
-      try table.probeCounts(NetfilterSocket()).values.first
+      [destinations = [try link(of: node): serviceAddress]] in
+      try HandoverTables.probeCounts(to: destinations, NetfilterSocket()).values.first
     }
   }
 

@@ -3,6 +3,7 @@ import Glibc
 import LinuxNetwork
 import NamespaceTesting
 import NetworkAddresses
+import NodeRules
 import Testing
 
 @testable import MetalLBSpeaker
@@ -78,7 +79,7 @@ struct HandoverTableTests {
       }
       #expect(try await network.installRules([1, 2, 3]).allSatisfy { $0.forwardedPackets > 0 })
       let interfaces = try await NetworkThread.run(name: "links", in: network[2].networkNamespace) {
-        try NetworkInterface.all()
+        try NodeInterface.all()
       }
       let own = try #require(IPAddress(network.address(of: 2)))
       var node = NodeState()
@@ -140,6 +141,36 @@ struct HandoverTableTests {
       let connection = try await network.connect(through: 1)
       try await network[1].run("conntrack", "--flush")
       #expect(try await network.isAlive(connection))
+    }
+  }
+
+  /// Most network plugins put a Pod behind a bridge, or behind a veth device without a subnet.
+  @Test(arguments: AddressFamily.allCases, [false, true])
+  func `A segment from the node's own Pod is not forwarded`(family: AddressFamily, hasBridge: Bool)
+    async throws
+  {
+    try await HandoverNetwork.with(family) { network in
+      let (gateway, pod) =
+        family == .ipv4 ? ("10.244.1.1", "10.244.1.2") : ("fd00:f::1", "fd00:f::2")
+      let (subnet, host) = family == .ipv4 ? ("24", "32") : ("64 nodad", "128 nodad")
+      // Node 3 stands in for the Pod.
+      try await TestNamespace.connect(
+        (network[1], "pod", "02:00:00:00:02:01"), (network[3], "node", "02:00:00:00:02:02"))
+      let bridged =
+        "ip link add cni0 up type bridge mcast_snooping 0; ip link set pod master cni0; ip address add \(gateway)/\(subnet) dev cni0"
+      let routed = "ip address add \(gateway)/\(host) dev pod; ip route add \(pod) dev pod"
+      try await network[1].run("sh", "-ec", hasBridge ? bridged : routed)
+      if hasBridge { try await network[1].waitForCarrier("cni0") }
+      try await network[3].run(
+        "sh", "-ec",
+        "nft flush ruleset; ip address add \(pod)/\(subnet) dev node; ip route add \(network.serviceAddress) via \(gateway)"
+      )
+      try await network.installRules([1, 2], on: [1, 2])
+      // The script returns once the segment has been reset.
+      try await network[3].run(
+        "python3", "-c", Self.injectionScript, pod, "\(network.serviceAddress)", "ack", "64")
+      #expect(
+        try await network.installRules([1, 2], on: [1, 2]).map(\.forwardedPackets) == [0, 0])
     }
   }
 
@@ -273,7 +304,7 @@ struct HandoverTableTests {
     family: AddressFamily
   ) async throws {
     try await HandoverNetwork.with(family) { network in
-      try network.expectProbes(on: 2)
+      network.expectProbes(on: 2)
       try await network.installRules([])
       try await network.sendProbe(from: 1, to: 2)
       while try await network.probeCount(on: 2) != 1 { try Task.checkCancellation() }
@@ -403,17 +434,17 @@ struct HandoverTableTests {
       #expect(try await network.isAlive(connection))
       // The table was updated in place, and the first policy was removed.
       let rules = try await listing()
-      #expect(rules.contains("policy-2") && !rules.contains("policy-1"))
+      #expect(rules.ranges(of: "chain policy-").count == 1)
 
       network.restartSpeaker(on: 2)
       #expect(try await network.hasInheritedRules(on: 2))
       reports += try await network.installRules([1, 2])
       #expect(try await !network.hasInheritedRules(on: 2))
       #expect(try await network.isAlive(connection))
-      #expect(!reports.contains { $0.wasRestored })
+      #expect(reports.allSatisfy { $0.restoredTables.isEmpty })
 
       try await network[2].run("nft", "flush table \(table)")
-      #expect(try await network.installRules([1, 2]).map(\.wasRestored) == [false, true, false])
+      #expect(try await network.installRules([1, 2]).map(\.restoredTables) == [[], [table], []])
       #expect(try await network.isAlive(connection))
 
       network.restartSpeaker(on: 2, lifetime: .milliseconds(50))
@@ -449,7 +480,7 @@ struct HandoverTableTests {
   func `Saved rules load at boot`(family: AddressFamily) async throws {
     try await HandoverNetwork.with(family) { network in
       try await network[1].ip("link", "add", "cni0", "up", "type", "bridge")
-      try network.expectProbes(on: 1)
+      network.expectProbes(on: 1)
       try await network.installRules([1, 2, 3])
       for node in 1...3 { try await network[node].expectSavedRulesToLoadAtBoot() }
     }

@@ -1,6 +1,7 @@
 import Announcement
 import Layer2
 import Membership
+import NodeRules
 import Testing
 
 @testable import MetalLBSpeaker
@@ -10,8 +11,13 @@ struct OwnershipTimingTests {
 
   @Test func `Handover rules outlast a restart that begins just before their renewal`() {
     let age = HandoverTable.renewalInterval + PathVerifier.intervals.upperBound
-    let remaining = HandoverTable.defaultElementLifetime - age
+    let remaining = HandoverTable.elementLifetime - age
     #expect(Timing.restartTimeout < remaining)
+  }
+
+  @Test func `A bypass is renewed before it expires`() throws {
+    let interval = try #require(try KernelRulesTests.rules(of: .bypass).refreshInterval)
+    #expect(BypassTable.renewalInterval + interval * 2 < BypassTable.elementLifetime)
   }
 
   @Test func `A speaker stops waiting for the others before its own start counts as failed`() {

@@ -1,6 +1,6 @@
 import ClusterConfiguration
 import FoundationEssentials
-import HostRules
+import NodeRules
 import KubernetesAPI
 import LinuxNetwork
 import NamespaceTesting
@@ -98,6 +98,7 @@ struct ReturnPathInstallerTests {
   private struct Network: Sendable {
     let namespaces: [TestNamespace]
     var installer = ReturnPathInstaller(node: "node-1", settings: ReturnPathSettings())
+    var mayLackRequests = false
 
     /// Runs a Bash script in which `$client`, `$router`, `$node`, `$pod` and `$remote` name the namespaces.
     @discardableResult
@@ -115,9 +116,11 @@ struct ReturnPathInstallerTests {
     mutating func update(_ requests: [ReturnPathRequest]) async throws -> [String] {
       let (updated, warnings) = try await NetworkThread.run(
         name: "paths", in: namespaces[2].networkNamespace
-      ) { [installer] in
-        var installer = installer
-        let warnings = try installer.update(requests, now: .now)
+      ) { [installer, mayLackRequests] in
+        var (installer, report) = (installer, WriteReport())
+        var rules = ReturnPathRules(requests, settings: installer.settings)
+        rules.mayLackRequests = mayLackRequests
+        let warnings = try installer.update(rules, now: .now, report: &report)
         return (installer, warnings)
       }
       installer = updated
@@ -334,7 +337,7 @@ struct ReturnPathInstallerTests {
 
       // A speaker that cannot read its configuration keeps them too.
       network.installer = ReturnPathInstaller(node: "node-1", settings: ReturnPathSettings())
-      network.installer.mayLackRequests = true
+      network.mayLackRequests = true
       try await network.update([])
       #expect(try await network.kernelState.split(separator: "\n").sorted() == installed)
     }

@@ -2,7 +2,7 @@ import Announcement
 import BGP
 import ClusterConfiguration
 import Glibc
-import HostRules
+import NodeRules
 import KubernetesAPI
 import MetalLBAPI
 import PathTracing
@@ -54,7 +54,7 @@ import Testing
     case .externalIPs: service.spec?.externalIPs = addresses(objectSize / 13)
     case .externalIPsWithPorts:
       service.spec?.externalIPs = addresses(10_000)
-      service.spec?.ports = ports(HostRules.maximumPortCount)
+      service.spec?.ports = ports(PingPlanner.maximumPortCount)
     case .labels: service.metadata.labels = map(objectSize / 10)
     case .selector:
       service.spec?.selector = map(objectSize / 10)
@@ -105,12 +105,13 @@ import Testing
       name, ServiceInfo(service), endpoints: UsableEndpoints([slice]),
       configuration: original.assessment.configuration)
     var hosted = try #require(
-      HostedService(CachedService(service), snapshot, isAnnounced: true, node: "node1"))
+      PingService(
+        CachedService(service).objects(with: []), snapshot, isAnnounced: true, node: "node1"))
     // In the worst case, this node announces every external IP for another Service.
     hosted.announcedAddresses = hosted.addresses
-    var rules = HostRules()
+    var rules = PingPlanner()
     rules.update(hosted, of: name, now: .now)
-    let elementCount = rules.nextChange(now: .now).added.count
+    let elementCount = rules.plan(now: .now).values.reduce(0) { $0 + $1.count }
     #expect(elementCount < 100_000)
 
     // Quadratic work on any of these lists takes minutes.

@@ -4,6 +4,7 @@ import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
+import NodeRules
 
 /// The state machine of the speaker on `node1`, on a network where every probe succeeds.
 struct SpeakerHarness: Sendable {

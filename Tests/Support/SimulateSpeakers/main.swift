@@ -4,7 +4,7 @@ import SpeakerSimulation
 // Usage: simulate-speakers [COUNT [FIRST-SEED]] [KIND...] [trace]
 //
 // Runs scenarios for clusters of speakers and reports the seeds that failed. A kind is `comparison`, `faults`,
-// `restarts`, `adversary`, `ownership`, `links`, `named`, `mechanisms` or the name of a scenario. The first four are the default.
+// `restarts`, `adversary`, `ownership`, `links`, `named`, `sessions`, `mechanisms` or the name of a scenario. The first four are the default.
 
 let arguments = CommandLine.arguments.dropFirst()
 let numbers = arguments.compactMap { UInt64($0) }
@@ -13,14 +13,14 @@ let first = numbers.dropFirst().first ?? UInt64.random(in: 0...(1 << 40))
 let isTracing = arguments.contains("trace")
 let workers = isTracing ? 1 : 4
 
-typealias Scenario = @Sendable (_ seed: UInt64) throws -> Void
+typealias Run = @Sendable (_ seed: UInt64) throws -> Void
 
 struct UnneededMechanism: Error {
   var mechanism: Mechanism
   var seed: UInt64
 }
 
-func scenarios(ofKind kind: String) -> [Scenario] {
+func scenarios(ofKind kind: String) -> [Run] {
   switch kind {
   case "comparison": return [{ try ComparisonScenario.run(seed: $0) }]
   case "adversary": return [{ try AdversaryScenario.run(seed: $0) }]
@@ -29,6 +29,7 @@ func scenarios(ofKind kind: String) -> [Scenario] {
   case "ownership": return [{ _ = try OwnershipScenario.run(seed: $0) }]
   case "links": return LinkEventScenario.all.map { scenario in { try scenario.run(seed: $0) } }
   case "named": return NamedScenario.allCases.flatMap { scenarios(ofKind: $0.rawValue) }
+  case "sessions": return SessionScenario.allCases.flatMap { scenarios(ofKind: $0.rawValue) }
   case "mechanisms":
     return Mechanism.allCases.map { mechanism in
       { seed in
@@ -37,11 +38,12 @@ func scenarios(ofKind kind: String) -> [Scenario] {
       }
     }
   default:
-    guard let scenario = NamedScenario(rawValue: kind) else {
+    let named: (any Scenario)? = NamedScenario(rawValue: kind)
+    guard let scenario = named ?? SessionScenario(rawValue: kind) else {
       print("unknown kind of scenario: \(kind)")
       exit(2)
     }
-    return [{ try scenario.run(seed: $0) }]
+    return [{ try scenario.run(seed: $0, without: nil) }]
   }
 }
 

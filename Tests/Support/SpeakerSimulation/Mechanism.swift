@@ -1,5 +1,12 @@
 import Announcement
 import Layer2
+import NodeRules
+
+/// A situation that the simulator runs and checks.
+package protocol Scenario: Sendable {
+  /// - Throws: ``FaultScenario/Violation``
+  func run(seed: UInt64, without mechanism: Mechanism?) throws
+}
 
 /// A mechanism that speakers have in addition to upstream's election. The simulator turns one off by withholding its
 /// inputs or effects.
@@ -9,40 +16,54 @@ package enum Mechanism: String, Sendable, CaseIterable {
   case repliesForOwners, transfer, reannouncement, yielding
   case duplicateDetection, blockedAddresses, interfaceRanking, draining, proxySyncGate
   case sessionReports, staleRoutes, debouncing, takeoverReports
+  case handover, bypass, podProbes, patience, flowRestart, renewal, topologyHints
+  case gatewayReannouncement, waitAfterDrain
 
   /// A scenario that fails without the mechanism.
-  package var scenario: NamedScenario {
+  package var scenario: any Scenario {
     switch self {
-    case .connectionProbes: .slowProxyAfterReboot
-    case .controlProbes: .restartBehindFilter
-    case .healthCheckProbes: .hungNode
-    case .neighborProbes: .filteredReplies
-    case .kernelProbes, .repliesForOwners: .speakerCrash
-    case .networkUnavailableTolerance: .briefNetworkUnavailable
-    case .probeWindow: .slowProxyAfterReboot
-    case .awaitingSpeakers: .simultaneousRestart
-    case .transfer, .draining: .cordon
-    case .reannouncement: .silenceWithoutAPIServer
-    case .yielding: .gossipPartition
-    case .duplicateDetection, .blockedAddresses: .restartWhileAddressIsInUse
-    case .interfaceRanking: .lostNetwork
-    case .proxySyncGate: .newService
-    case .sessionReports: .nextHopWithoutSession
-    case .debouncing: .shortLinkEvents
-    case .takeoverReports: .balancedSilenceOfNodeWithoutAPIServer
-    case .staleRoutes: .bgpSpeakerRestart
+    case .connectionProbes: NamedScenario.slowProxyAfterReboot
+    case .controlProbes: NamedScenario.restartBehindFilter
+    case .healthCheckProbes: NamedScenario.hungNode
+    case .neighborProbes: NamedScenario.filteredReplies
+    case .kernelProbes, .repliesForOwners: NamedScenario.speakerCrash
+    case .networkUnavailableTolerance: NamedScenario.briefNetworkUnavailable
+    case .probeWindow: NamedScenario.slowProxyAfterReboot
+    case .awaitingSpeakers: NamedScenario.simultaneousRestart
+    case .transfer, .draining: NamedScenario.cordon
+    case .reannouncement: NamedScenario.silenceWithoutAPIServer
+    case .yielding: NamedScenario.gossipPartition
+    case .duplicateDetection, .blockedAddresses: NamedScenario.restartWhileAddressIsInUse
+    case .interfaceRanking: NamedScenario.lostNetwork
+    case .proxySyncGate: NamedScenario.newService
+    case .sessionReports: NamedScenario.nextHopWithoutSession
+    case .debouncing: NamedScenario.shortLinkEvents
+    case .takeoverReports: NamedScenario.balancedSilenceOfNodeWithoutAPIServer
+    case .staleRoutes: NamedScenario.bgpSpeakerRestart
+    case .handover: SessionScenario.shortOutageOfOwner
+    case .bypass, .renewal: SessionScenario.crashWithSlowProxy
+    case .podProbes: SessionScenario.blockedGossip
+    case .patience: SessionScenario.shortOutageOfOtherNode
+    case .flowRestart: SessionScenario.crashWithoutControlPlane
+    case .topologyHints: SessionScenario.crashInOtherZone
+    case .gatewayReannouncement: SessionScenario.updateBehindLearningGateway
+    case .waitAfterDrain: SessionScenario.replacedPod
     }
   }
+
+  /// The feature that is the mechanism, if any.
+  var feature: NodeFeature? { [.handover: .handover, .bypass: .bypass][self] }
 
   /// Returns the input that a speaker without the mechanism receives, if any.
   func filter(_ input: SpeakerStateMachine.Input) -> SpeakerStateMachine.Input? {
     switch (self, input) {
     case (.blockedAddresses, .statuses),
-      (.sessionReports, .bgpSessionsDown):
+      (.sessionReports, .bgpSessionsDown), (.gatewayReannouncement, .reannounce):
       return nil
     case (.yielding, .address(.claimed(let claim))) where claim.peer != nil: return nil
     case (.awaitingSpeakers, .speakerPods): return .speakerPods(nil)
-    case (.proxySyncGate, .proxyStatus(_, let time)): return .proxyStatus(nil, wallTime: time)
+    case (.proxySyncGate, .proxyStatus(_, let time)), (.waitAfterDrain, .proxyStatus(_, let time)):
+      return .proxyStatus(nil, wallTime: time)
     case (.probeWindow, .members(let members?)):
       // A speaker does not wait for probes if all other speakers have just started too.
       return .members(

@@ -1,5 +1,5 @@
 /// A situation that has caused an outage, or that a ``Mechanism`` exists for. Each runs with the default settings.
-package enum NamedScenario: String, Sendable, CaseIterable {
+package enum NamedScenario: String, Sendable, CaseIterable, Scenario {
   /// A Service's address is also on a node's interface, and that node dies.
   case addressOnDeadNode
   /// A node that advertises routes reboots while the API server is down.

@@ -3,6 +3,7 @@ import KubernetesAPI
 import Layer2
 import Membership
 import NetworkAddresses
+import NodeRules
 
 /// A simulated node and its speaker process.
 struct SimulatedSpeaker {
@@ -29,6 +30,10 @@ struct SimulatedSpeaker {
     case wakeResponder
     /// The timer of the decision core has fired.
     case wakeCore(ContinuousClock.Instant)
+    case wakeRules(ContinuousClock.Instant)
+    /// An effect of the node's rules has reached the kernel or the decision core.
+    indirect case rulesEffect(NodeRulesStateMachine.Effect)
+    indirect case rulesReply(NodeRulesStateMachine.Input)
     case joinTimedOut
     /// An update from the API server has arrived.
     case apiUpdate
@@ -69,6 +74,14 @@ struct SimulatedSpeaker {
   /// The decision core, or nil for an upstream speaker.
   @Indirect var core: SpeakerStateMachine?
   var coreWakeTime: ContinuousClock.Instant?
+  /// The decisions about the node's rules, or nil if they are turned off.
+  @Indirect var rules: NodeRulesStateMachine?
+  @Indirect var feed: NodeRulesFeed?
+  var rulesInbox: [NodeRulesStateMachine.Input] = []
+  var rulesWakeTime: ContinuousClock.Instant?
+  var featureStatuses: [NodeFeature: FeatureStatus] = [:]
+  var hasWrittenHandover = false
+  @Indirect var kernel = SimulatedKernel()
   /// The addresses that an upstream speaker announces.
   var upstreamAddresses: Set<IPAddress> = []
   /// The eligible nodes in the last election of an upstream speaker.

@@ -23,6 +23,9 @@ struct SimulatedObjects {
     var isNetworkUnavailable = false
     /// An address that the Node reports in addition to its usual one.
     var additionalAddress: IPAddress?
+    var zone: String?
+    /// Whether each generation of the node's Pod is ready or terminating, or nil for one ready Pod.
+    var pods: [Int: Bool]?
   }
 
   var nodes: [NodeObject] = []
@@ -149,7 +152,9 @@ extension SpeakerSimulation {
         info.hasMultipleAddresses = !service.additionalAddresses.isEmpty
         info.ports = .init(tcp: 80, healthCheck: isLocal(key) ? 30_000 : nil)
         var endpoints = UsableEndpoints(hasAny: true, nodes: [])
-        if !externalServices.contains(key) {
+        if new.nodes.contains(where: { $0.pods != nil }) {
+          endpoints = UsableEndpoints([slice(of: pods(in: new))])
+        } else if !externalServices.contains(key) {
           endpoints.nodes = readyNodes
           endpoints.podAddress =
             hostNetworkServices.contains(key) ? Self.nodeAddress(0) : IPAddress("10.244.0.2")
@@ -174,6 +179,7 @@ extension SpeakerSimulation {
   func node(_ index: Int) -> Node {
     let (name, object) = (speakers[index].name, objects.nodes[index])
     var node = Node(metadata: ObjectMeta(name: name, labels: [Self.hostnameLabel: name]))
+    node.metadata.labels["topology.kubernetes.io/zone"] = object.zone
     node.spec = Node.Spec()
     node.spec?.unschedulable = object.isCordoned && disabledMechanism != .draining
     node.status = Node.Status()

@@ -4,6 +4,7 @@ import KubernetesAPI
 import Layer2
 package import Membership
 package import NetworkAddresses
+import NodeRules
 
 /// Fault injection for the processes, power and links of nodes.
 extension SpeakerSimulation {
@@ -16,6 +17,7 @@ extension SpeakerSimulation {
     configuration.parameters = parameters
     var fresh = SimulatedSpeaker(
       name: node.name, address: node.address, macAddress: node.macAddress)
+    fresh.kernel = node.kernel
     if upstreamNodes.contains(index) {
       configuration.parameters.rejoinInterval = Self.upstreamRejoinInterval
     } else {
@@ -26,7 +28,9 @@ extension SpeakerSimulation {
       settings.usesServiceProbes = usesServiceProbes
       settings.usesGracefulRestart = usesGracefulRestart
       settings.nodeFailureDetectionTime = nodeMonitorGracePeriod + .seconds(10)
+      settings.inheritsHandoverRules = node.kernel.tables[.handover] != nil
       fresh.core = SpeakerStateMachine(settings)
+      startNodeRules(of: &fresh)
     }
     fresh.membership = try MembershipStateMachine(configuration)
     fresh.processGeneration = node.processGeneration + 1
@@ -77,7 +81,8 @@ extension SpeakerSimulation {
     let retention = usesStaleRoutes ? SimulatedRouter.restartTime : .zero
     router.closeSession(
       to: index, expiry: now + (power == .off ? SimulatedRouter.holdTime : retention))
-    speakers[index].core = nil
+    (speakers[index].core, speakers[index].rules) = (nil, nil)
+    if power == .off { speakers[index].kernel = SimulatedKernel() }
     speakers[index].stopTime = now
     speakers[index].membership = nil
     speakers[index].processGeneration += 1
@@ -215,8 +220,7 @@ extension SpeakerSimulation {
       ResponderInterface(
         index: 1, name: name, macAddress: macAddress, hasCarrier: hasCarrier),
       now: now)
-    let link = LinkAddress(
-      .v4(IPv4Address(rawValue: 0x0a63_ff01 + UInt32(index))), prefixLength: 16)
+    let link = LinkAddress(Self.linkAddress(index), prefixLength: 16)
     let interface = SpeakerMetadata.Interface(
       name: name, macAddress: macAddress, families: hasCarrier ? [.ipv4] : [],
       links: hasLinkAddresses && !network.nodesWithoutLinkAddress.contains(index)

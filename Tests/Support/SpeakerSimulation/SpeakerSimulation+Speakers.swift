@@ -51,6 +51,12 @@ extension SpeakerSimulation {
       guard speakers[index].coreWakeTime == time else { return }
       speakers[index].coreWakeTime = nil
       handle(.timer, at: index)
+    case .wakeRules(let time):
+      guard speakers[index].rulesWakeTime == time else { return }
+      speakers[index].rulesWakeTime = nil
+      return handleNodeRules([], at: index)
+    case .rulesEffect(let effect): perform(effect, at: index)
+    case .rulesReply(let input): return handleNodeRules([input], at: index)
     case .joinTimedOut:
       (speakers[index].hasJoined, speakers[index].hasMembershipChanges) = (true, true)
     case .apiUpdate: readObjects(at: index)
@@ -62,7 +68,9 @@ extension SpeakerSimulation {
         .probeResult(probe, isOutdated ? self.result(of: probe, from: index) : result), at: index)
     case .reply(let input): handle(input, at: index)
     case .readProxyStatus: handle(.proxyStatus(proxyStatus, wallTime: wallTime(of: now)), at: index)
-    case .exit: return kill(index)
+    case .exit:
+      removeLeftovers(at: index)
+      return kill(index)
     }
     // Gossip that does not change the membership affects no other component.
     if event.isGossip, !speakers[index].hasMembershipChanges, !speakers[index].hasSuspects {
@@ -116,6 +124,7 @@ extension SpeakerSimulation {
       reconcileUpstream(at: index, repeatsAnnouncements: true)
     }
     if !hadStarted {
+      loadNodeRules(at: index)
       handle(.start, at: index)
       if speakers[index].core == nil { router.removeStaleRoutes(of: index) }
     } else if isSplitBrainPossible {
@@ -130,6 +139,7 @@ extension SpeakerSimulation {
       let effects = speakers[index].core?.handle(input, now: now)
     else { return }
     for effect in effects { perform(effect, at: index) }
+    feedNodeRules(after: input, effects: effects, at: index)
   }
 
   mutating func perform(_ effect: SpeakerStateMachine.Effect, at index: Int) {

@@ -1,6 +1,7 @@
 import Announcement
 import KubernetesAPI
 import NetworkAddresses
+import NodeRules
 
 /// The state of the Pods and of the service proxy on the simulated nodes.
 package struct SimulatedWorkloads: Sendable {
@@ -20,8 +21,18 @@ package struct SimulatedWorkloads: Sendable {
   var nodesWithoutForwarding: Set<Int> = []
   /// The Services whose application does not work, with the result of connecting to them.
   var brokenServices: [NamespacedName: ProbeResult] = [:]
-  /// How long kube-proxy takes to write the rules of a new Service, or nil if the proxy is not kube-proxy.
+  /// How long kube-proxy takes to write the rules of a change, or nil if it reports no syncs.
   var proxySyncDelay: Duration?
+  /// Whether kube-proxy has stopped on all nodes. Its rules stay.
+  var isProxyDown = false
+  /// Whether Cilium takes the packets of Services before netfilter, although kube-proxy runs.
+  var isProxyReplaced = false
+  /// The Pods that still run, although they are no longer listed as serving.
+  var unlistedPods: [SimulatedPod] = []
+  /// Whether the kernels fail to delete conntrack entries.
+  var rejectsRestarts = false
+  /// The features whose rules the kernels reject.
+  var unsupportedFeatures: Set<NodeFeature> = []
 }
 
 /// Models the traffic of clients and probes.
@@ -66,7 +77,7 @@ extension SpeakerSimulation {
     !hostNetworkServices.contains(key) && !externalServices.contains(key)
   }
 
-  private func isReachable(_ node: Int) -> Bool {
+  func isReachable(_ node: Int) -> Bool {
     speakers[node].runState != .off && network.canSend(node) && network.canReceive(node)
   }
 
@@ -96,6 +107,7 @@ extension SpeakerSimulation {
   /// Redirects the clients of an address. Their connections break, because the new node does not know them.
   mutating func recordAnnouncement(of address: IPAddress, by node: Int) {
     if let old = lastAnnouncers.updateValue(node, forKey: address), old != node { resetCount += 1 }
+    traffic.gatewayEntries[address] = node
   }
 
   // MARK: Probes
@@ -162,7 +174,8 @@ extension SpeakerSimulation {
   /// The state that kube-proxy reports.
   var proxyStatus: KubeProxySyncStatus? {
     guard workloads.proxySyncDelay != nil else { return nil }
-    let lastSync = services.values.map(\.programmingTime).filter { $0 <= now }.max() ?? start
+    let times = services.values.map(\.programmingTime) + [traffic.lastProxySyncTime ?? start]
+    let lastSync = times.filter { $0 <= now }.max() ?? start
     let page =
       "kubeproxy_sync_proxy_rules_last_timestamp_seconds \(wallTime(of: lastSync) / .seconds(1))"
     return KubeProxySyncStatus(metrics: Array(page.utf8))

@@ -8,8 +8,8 @@ package import SeededRandomness
 
 /// Simulates speakers, their networks, the API server, the service proxy, a router and clients on a virtual clock.
 ///
-/// A speaker consists of the real `SpeakerStateMachine`, `MembershipStateMachine` and `Layer2Responder`, or is a model
-/// of upstream's. The same seed always gives the same run. Set the options before the nodes boot.
+/// A speaker consists of the real `SpeakerStateMachine`, `NodeRulesStateMachine`, `MembershipStateMachine` and
+/// `Layer2Responder`, or is a model of upstream's. The same seed always gives the same run. Set the options before the nodes boot.
 package struct SpeakerSimulation {
   package let start = ContinuousClock.now
   package internal(set) var now: ContinuousClock.Instant
@@ -65,6 +65,9 @@ package struct SpeakerSimulation {
   /// The nodes on which the announced network is `eth1`, and the first additional interface is `eth0`.
   var nodesWithSwappedNames: Set<Int> = []
   var usesServiceProbes = true
+  /// Whether the speakers run connection handover and the bypass.
+  var usesNodeRules: Bool
+  var traffic = SimulatedTraffic()
   var adversary: ProbeAdversary?
   /// All probes that speakers have sent.
   var probes: [Announcement.Probe] = []
@@ -121,6 +124,8 @@ package struct SpeakerSimulation {
 
   /// Whether new simulations print a trace.
   @TaskLocal package static var isTracing = false
+  /// Whether new simulations run connection handover and the bypass. By default, those with an even seed do.
+  @TaskLocal package static var usesNodeRules: Bool?
   static let hostnameLabel = "kubernetes.io/hostname"
   /// How long a joining speaker waits for replies before it assumes that it is alone.
   static let joinTimeout = Duration.seconds(2)
@@ -136,6 +141,7 @@ package struct SpeakerSimulation {
   ) {
     now = start
     self.usesGracefulRestart = usesGracefulRestart
+    usesNodeRules = Self.usesNodeRules ?? (seed % 2 == 0)
     self.peerIdentification = peerIdentification
     generator = SeededGenerator(seed: seed)
     var parameters = parameters

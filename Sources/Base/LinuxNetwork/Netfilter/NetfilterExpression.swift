@@ -34,6 +34,8 @@ package enum NetfilterExpression: Hashable, Sendable {
   case translateDestination(map: String, AddressFamily)
   /// Rewrites the destination to this host. Valid only in `nat` chains.
   case redirect
+  /// Rewrites the source to an address of the outgoing interface, and a random port. Valid only in `nat` chains.
+  case masquerade
   /// Drops the packet and notifies the sender.
   case reject(Rejection)
 
@@ -54,6 +56,8 @@ package enum NetfilterExpression: Hashable, Sendable {
     case transportHeader(offset: UInt32, length: UInt32)
     /// The conntrack state: 4 bytes in host order.
     case connectionState
+    /// The status bits of the conntrack entry, such as IPS_DST_NAT: 4 bytes in host order.
+    case connectionStatus
     /// The direction of the packet in its connection as one byte: 0 for the initiator's packets or 1 for replies.
     case connectionDirection
     /// A mark: 4 bytes in host order.
@@ -126,6 +130,19 @@ extension NetfilterExpression.Property {
   }
 }
 
+extension [[NetfilterExpression]] {
+  /// The bytes that the kernel receives for these rules. They are the same in every process.
+  package var encoded: [UInt8] {
+    var writer = NetfilterWriter()
+    for rule in self {
+      writer.writeNested(NFTA_RULE_EXPRESSIONS) {
+        for expression in rule { $0.writeExpression(expression) }
+      }
+    }
+    return writer.bytes
+  }
+}
+
 extension NetfilterWriter {
   mutating func writeExpression(_ expression: NetfilterExpression) {
     switch expression {
@@ -167,6 +184,9 @@ extension NetfilterWriter {
       }
     case .translateDestination(let map, let family): writeTranslation(map: map, family: family)
     case .redirect: writeNamedExpression("redir") { _ in }
+    case .masquerade:
+      // NF_NAT_RANGE_PROTO_RANDOM_FULLY
+      writeNamedExpression("masq") { $0.writeInteger(NFTA_MASQ_FLAGS, UInt32(1 << 4)) }
     case .reject(.tcpReset): writeReject(NFT_REJECT_TCP_RST, code: 0)
     case .reject(.portUnreachable):
       // The kernel sends ICMP or ICMPv6, depending on the packet's family.
@@ -208,6 +228,7 @@ extension NetfilterWriter {
     case .transportHeader(let offset, let length):
       payload(NFT_PAYLOAD_TRANSPORT_HEADER, offset, length)
     case .connectionState: connection(NFT_CT_STATE)
+    case .connectionStatus: connection(NFT_CT_STATUS)
     case .connectionDirection: connection(NFT_CT_DIRECTION)
     case .mark(.connection): connection(NFT_CT_MARK)
     case .mark(.packet): meta(NFT_META_MARK)

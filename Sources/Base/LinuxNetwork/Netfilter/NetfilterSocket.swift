@@ -16,11 +16,15 @@ package struct NetfilterSocket: ~Copyable, Sendable {
 
   /// Applies a transaction atomically.
   ///
+  /// - Parameter isDryRun: Whether only to find out if the kernel accepts the transaction.
   /// - Throws: The kernel's error for the first rejected command. In that case, nothing has changed.
-  package func commit(_ transaction: NetfilterTransaction) throws(LinuxError) {
+  package func commit(_ transaction: NetfilterTransaction, isDryRun: Bool = false)
+    throws(LinuxError)
+  {
     guard !transaction.isEmpty else { return }
     var isAcknowledged = false
-    for message in try exchange(transaction.encode(), operation: "update nftables", isDump: false) {
+    let request = transaction.encode(isDryRun: isDryRun)
+    for message in try exchange(request, operation: "update nftables", isDump: false) {
       guard case .acknowledgment(let code) = message.body else { continue }
       isAcknowledged = true
       guard code != 0 else { continue }
@@ -124,20 +128,21 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     }
   }
 
-  /// Returns the restartable conntrack entries that have destination NAT, or those that have none.
+  /// Returns the restartable conntrack entries whose destination is translated, or those whose destination is not.
   ///
   /// - Parameter isIncluded: Selects the entries to return. During a port scan, there are too many to keep in memory.
   package func restartableConnections(
     isTranslated: Bool, where isIncluded: (RestartableConnection) -> Bool
   ) throws(LinuxError) -> [RestartableConnection] {
-    let translated = RestartableConnection.translatedStatus
     var writer = NetfilterWriter()
     writer.writeMessage(IPCTNL_MSG_CT_GET, flags: NLM_F_DUMP, sequence: 1, family: 0) {
+      // No status bit shows a translation by IPVS.
+      guard !isTranslated else { return }
       // Kernels before 5.18 ignore this filter and list all connections.
-      $0.writeInteger(CTA_STATUS, isTranslated ? translated : 0)
+      $0.writeInteger(CTA_STATUS, UInt32(0))
       $0.writeInteger(
         CTA_STATUS_MASK,
-        isTranslated ? translated : translated | RestartableConnection.repliedStatus)
+        RestartableConnection.translatedStatus | RestartableConnection.repliedStatus)
     }
     var found: [RestartableConnection] = []
     try exchange(writer.bytes, operation: "list connections", isDump: true) {

@@ -93,12 +93,10 @@ package struct NetfilterTransaction: Sendable {
     }
   }
 
-  /// Adds a chain with its rules, and returns the number of rules.
-  @discardableResult
-  package mutating func add(_ chain: NetfilterChain, rules: [[NetfilterExpression]]) -> Int {
+  /// Adds a chain with its rules.
+  package mutating func add(_ chain: NetfilterChain, rules: [[NetfilterExpression]]) {
     add(chain)
     for rule in rules { addRule(rule, to: chain.name) }
-    return rules.count
   }
 
   /// Deletes a chain and its rules. The transaction fails if anything still jumps to the chain.
@@ -118,15 +116,6 @@ package struct NetfilterTransaction: Sendable {
       $0.writeString(NFTA_OBJ_NAME, name)
       $0.writeInteger(NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER)
       $0.writeNested(NFTA_OBJ_DATA) { $0.writeInteger(NFTA_COUNTER_PACKETS, UInt64(0)) }
-    }
-  }
-
-  /// Removes all elements of a set.
-  package mutating func flush(set: String) {
-    let table = table
-    appendCommand(NFT_MSG_DELSETELEM, operation: "flush set \(set)") {
-      $0.writeString(NFTA_SET_ELEM_LIST_TABLE, table)
-      $0.writeString(NFTA_SET_ELEM_LIST_SET, set)
     }
   }
 
@@ -197,9 +186,13 @@ package struct NetfilterTransaction: Sendable {
 
   /// Encodes the transaction as one datagram. The kernel responds to the last command and to every command that it
   /// rejects.
-  func encode() -> [UInt8] {
+  ///
+  /// - Parameter isDryRun: Whether to omit the end of the batch. The kernel then validates and discards it, as for
+  ///   `nft --check`.
+  func encode(isDryRun: Bool = false) -> [UInt8] {
     var writer = writer
     writer.requestAcknowledgment()
+    guard !isDryRun else { return writer.bytes }
     writer.writeMessage(
       type: UInt16(NLMSG_MIN_TYPE) + 1, flags: 0,
       sequence: UInt32(truncatingIfNeeded: operations.count), family: 0,

@@ -43,7 +43,12 @@ package struct RestartableConnection: Hashable, Sendable {
       let transport = payload.attribute(CTA_TUPLE_ORIG, CTA_TUPLE_PROTO, from: 4)
     else { return nil }
     let details = payload.extracting(transport)
-    let isTranslated = status & Self.translatedStatus != 0
+    let replySource =
+      payload.value(CTA_TUPLE_REPLY, CTA_TUPLE_IP, CTA_IP_V4_SRC, from: 4)
+      ?? payload.value(CTA_TUPLE_REPLY, CTA_TUPLE_IP, CTA_IP_V6_SRC, from: 4)
+    // IPVS changes the reply's source without setting the status bit.
+    let isTranslated =
+      status & Self.translatedStatus != 0 || replySource ?? destination != destination
     guard let number = details.uint8(CTA_PROTO_NUM),
       status & Self.repliedStatus == 0 || isTranslated && number == 17
     else { return nil }
@@ -56,10 +61,7 @@ package struct RestartableConnection: Hashable, Sendable {
     self.identifier = identifier
     zone = payload.value(CTA_ZONE, from: 4)
     self.destination = destination
-    translatedDestination =
-      isTranslated
-      ? payload.value(CTA_TUPLE_REPLY, CTA_TUPLE_IP, CTA_IP_V4_SRC, from: 4)
-        ?? payload.value(CTA_TUPLE_REPLY, CTA_TUPLE_IP, CTA_IP_V6_SRC, from: 4) : nil
+    translatedDestination = isTranslated ? replySource : nil
     transportProtocol = number
     destinationPort = details.attribute(CTA_PROTO_DST_PORT)
       .flatMap { details.extracting($0).hostUInt16(at: 0) }

@@ -14,7 +14,7 @@ package enum AnnouncementProtocol: String, Sendable, Hashable, CaseIterable {
 /// model[service, endpoints].announcers(.bgp)
 /// ```
 package struct AnnouncementModel: Sendable {
-  package let health: NodeHealthTable
+  package let health: NodeLivenessTable
   let cluster: ClusterSnapshot
   let view: ClusterView
   let layer2Statuses: [NamespacedName?: [ServiceL2Status]]
@@ -115,5 +115,7 @@ extension ClusterSnapshot {
 }
 
 extension ServiceL2Status {
-  func health(in table: NodeHealthTable) -> NodeHealth { reportingNode.map { table[$0] } ?? .down }
+  func health(in table: NodeLivenessTable) -> NodeLiveness {
+    reportingNode.map { table[$0] } ?? .down
+  }
 }

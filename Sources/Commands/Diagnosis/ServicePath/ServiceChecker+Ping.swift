@@ -1,5 +1,5 @@
 import ClusterModel
-import HostRules
+import NodeRules
 import KubernetesAPI
 import MetalLBAPI
 
@@ -11,7 +11,7 @@ extension ServiceChecker {
     guard !exceedsHostRuleLimits else {
       return Finding(
         at: .ping, .warning, .withoutHostRules,
-        "the address does not reply to ping, because its Services have more than \(HostRules.maximumPortCount) ports or \(HostRules.maximumSourceRangeCount) loadBalancerSourceRanges"
+        "the address does not reply to ping, because its Services have more than \(PingPlanner.maximumPortCount) ports or \(PingPlanner.maximumSourceRangeCount) loadBalancerSourceRanges"
       )
     }
     let failures = cluster.hostRulesFailures
@@ -30,7 +30,7 @@ extension ServiceChecker {
     let others = service.knownOtherServices.filter { $0.namespacedName != service.name }
     return service.service.ingressIPs.contains { address in
       let holders = [service.service] + others.filter { $0.ingressIPs.contains(address) }
-      return HostRules.exceedsLimits(
+      return PingPlanner.exceedsLimits(
         portCounts: holders.map(\.allPorts.count),
         sourceRangeCounts: holders.map(\.trimmedSourceRanges.count))
     }

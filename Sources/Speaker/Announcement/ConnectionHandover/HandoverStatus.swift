@@ -9,10 +9,12 @@ package import NetworkAddresses
 package struct HandoverStatus: Sendable, Hashable {
   /// The maximum number of links that are published.
   package static let linkLimit = 6
+  /// The maximum number of nodes that a forwarded packet visits. Each of them needs a distinct tag in the TTL.
+  package static let chainLimit = 64
 
   /// The addresses at which the node receives forwarded packets. The primary interface's addresses come first.
   package var allLinks: [LinkAddress]
-  /// The links on which forwarded packets are not known to arrive. See ``HandoverProbe``.
+  /// The links on which forwarded packets are not known to arrive. See `HandoverProbe`.
   package var unverifiedLinks: Set<LinkAddress> = []
   /// Those of ``unverifiedLinks`` on which forwarded packets are known not to arrive.
   package var failedLinks: Set<LinkAddress> = []
@@ -70,7 +72,7 @@ extension [LinkAddress] {
 /// A fixed-size set of IP addresses whose lookups can return false positives.
 ///
 /// Addresses in the same aligned block of 1,024 never share a bit, so the set is exact for a typical pool. A false
-/// positive only adds a node to a ``HandoverChain``.
+/// positive only adds a node to a `HandoverChain`.
 package struct AddressBitmap: Sendable, Hashable {
   private static let bitCount = 1024
   /// The lengths of an encoded bitmap, in bytes. Each shorter one has more false positives.
@@ -95,10 +97,15 @@ package struct AddressBitmap: Sendable, Hashable {
 
   package func contains(_ address: IPAddress) -> Bool { contains(bit: Self.bit(of: address)) }
 
-  func contains(bit: Int) -> Bool { bytes[bit / 8] & 1 << (bit % 8) != 0 }
+  /// Returns whether the set contains the addresses with this ``bit(of:)``.
+  package func contains(bit: Int) -> Bool { bytes[bit / 8] & 1 << (bit % 8) != 0 }
+
+  package func isSubset(of other: Self) -> Bool {
+    zip(bytes, other.bytes).allSatisfy { $0 & ~$1 == 0 }
+  }
 
   /// Returns the position of the address in its block, rotated by the FNV-1a hash of the block number.
-  static func bit(of address: IPAddress) -> Int {
+  package static func bit(of address: IPAddress) -> Int {
     let (block, position) = address.number.quotientAndRemainder(dividingBy: UInt128(bitCount))
     var hash: UInt32 = 0x811c_9dc5
     for shift in stride(from: 0, to: 128, by: 8) {

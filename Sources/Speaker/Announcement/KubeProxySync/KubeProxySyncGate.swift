@@ -9,7 +9,8 @@ package import NetworkAddresses
 /// the node itself, and every further packet refreshes that entry, so the sender never reaches the Service.
 ///
 /// The wait starts when the Service gets the address, or gets the first endpoint that the node may use. An address that
-/// later moves to another node therefore does not wait again.
+/// later moves to another node therefore does not wait again. A node that handover has drained waits for its first ready
+/// endpoint too, because the terminating one can exit at any time.
 ///
 /// The wait lasts at most 2 seconds. If there is no evidence that kube-proxy has received the change, the change is
 /// assumed to have arrived after 0.5 seconds. kube-proxy clears conntrack entries only if the endpoints change, so a newly
@@ -78,9 +79,11 @@ package struct KubeProxySyncGate: Sendable {
   }
 
   private let node: String
-  /// The addresses of each Service when it was last evaluated, and whether this node could serve them.
+  /// The addresses of each Service when it was last evaluated, whether this node could serve them, and whether its
+  /// terminating endpoints had sent them to another node.
   private var services:
-    CompactDictionary<NamespacedName, (addresses: [IPAddress], isServed: Bool)> = [:]
+    CompactDictionary<NamespacedName, (addresses: [IPAddress], isServed: Bool, isDrained: Bool)> =
+      [:]
   /// The creation times of the Services that have yet to start a wait.
   private var creationTimes: CompactDictionary<NamespacedName, ContinuousClock.Instant> = [:]
   private var waits: CompactDictionary<NamespacedName, Wait> = [:]
@@ -124,17 +127,20 @@ package struct KubeProxySyncGate: Sendable {
       let hadRules = isPreexisting || services[key]?.isServed == true && waits[key] == nil
       let isLoadBalancer = snapshot.info?.isLoadBalancer == true
       let isServed = hadRules && isLoadBalancer && snapshot.hasEndpoint(reachableFrom: node)
-      services[key] = known.isEmpty ? nil : (known, isServed)
+      services[key] = known.isEmpty ? nil : (known, isServed, false)
       waits[key] = nil
       if !isLoadBalancer { creationTimes[key] = nil }
       return []
     }
     let isServed = snapshot.hasEndpoint(reachableFrom: node)
     let addresses = isServed ? service.addresses : []
-    let before = services.updateValue((service.addresses, isServed), forKey: key)
+    let before = services.updateValue(
+      (service.addresses, isServed, snapshot.isDrained(node)), forKey: key)
     if !isPreexisting {
       let assigned = addresses.filter { before?.addresses.contains($0) != true }
-      let new = before?.isServed == true ? assigned : addresses
+      let hasReplacedPod =
+        before?.isDrained == true && !snapshot.endpoints(for: node).terminatingNodes.contains(node)
+      let new = before?.isServed == true && !hasReplacedPod ? assigned : addresses
       if !new.isEmpty {
         startWait(for: new, of: service.info, isAssignment: !assigned.isEmpty, now: now)
       }

@@ -17,7 +17,7 @@ package struct GossipMember: Sendable, Hashable {
     /// The speaker's gossip address is in the other IP family, so only Kubernetes can tell whether it is running.
     case otherFamily
 
-    var isConnected: Bool { self == .alive || self == .suspected }
+    package var isConnected: Bool { self == .alive || self == .suspected }
     var isMissing: Bool { self == .lost || self == .dead }
   }
 

@@ -67,7 +67,7 @@ package struct LocalNode: Sendable {
     metadata.capabilities.set(.serviceProbes, to: settings.usesServiceProbes)
     metadata.flags = [.recentlyStarted, .awaitingProbes, .returning, .unknownInterfaces]
     metadata.drainOn = settings.drainOn
-    metadata.handover = settings.usesConnectionHandover ? HandoverStatus() : nil
+    metadata.handover = settings.inheritsHandoverRules ? HandoverStatus() : nil
   }
 
   mutating func start(awaitsProbes: Bool, nodes: [String: NodeState], now: ContinuousClock.Instant)

@@ -29,7 +29,8 @@ package struct SpeakerStateMachine: Sendable {
     package var toleratedOutage = OwnershipTiming.toleratedOutage
     /// Whether this speaker probes Services through other nodes while it postpones a move.
     package var usesServiceProbes = true
-    package var usesConnectionHandover = false
+    /// Whether the previous speaker has left its handover rules, so that the node keeps its place in the chains.
+    package var inheritsHandoverRules = false
     /// The states in which this node transfers its traffic to other nodes.
     package var drainOn: Set<DrainTrigger> = []
     /// Whether the BGP sessions belong to another process, such as FRR.
@@ -65,6 +66,8 @@ package struct SpeakerStateMachine: Sendable {
     /// Whether the node has BGP peers but no established session.
     case bgpSessionsDown(Bool)
     case handoverStatus(HandoverStatus?)
+    /// Another node may have been the last to send from these addresses, and can no longer serve them.
+    case reannounce([IPAddress])
     case probeResult(Probe, ProbeResult)
     /// kube-proxy's state or nil if it did not respond, and the wall-clock time since the Unix epoch.
     case proxyStatus(KubeProxySyncStatus?, wallTime: Duration)
@@ -201,6 +204,9 @@ package struct SpeakerStateMachine: Sendable {
 
   package var cluster: ClusterView { table.view }
 
+  /// Whether membership follows gossip instead of the readiness of Pods.
+  package var usesGossip: Bool { table.usesGossip }
+
   /// This speaker's encoded ``SpeakerMetadata``.
   package var encodedMetadata: [UInt8] { localNode.metadata.encoded }
 
@@ -291,6 +297,8 @@ package struct SpeakerStateMachine: Sendable {
     case .interfaces(let interfaces): setInterfaces(interfaces)
     case .bgpSessionsDown(let areDown): localNode.areBGPSessionsDown = areDown
     case .handoverStatus(let status): localNode.metadata.handover = status
+    case .reannounce(let addresses):
+      reannounce(Set(layer2.announcedAddresses).intersection(addresses).sorted())
     case .probeResult(let probe, let result): record(result, of: probe, now: now)
     case .proxyStatus(let status, let wallTime):
       dirtyServices.formUnion(syncGate.handle(status, now: now, wallTime: wallTime))

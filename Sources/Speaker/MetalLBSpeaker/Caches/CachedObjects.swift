@@ -1,6 +1,6 @@
 import Announcement
 import CompactCollections
-import HostRules
+import NodeRules
 import KubernetesAPI
 
 /// The part of an object that a speaker caches, for the kinds of which a cluster can have many thousands.
@@ -58,7 +58,13 @@ struct CachedService: CachedObject {
     }
   }
 
-  mutating func dropFieldsForHostRules() {
+  func objects(with slices: [CachedEndpointSlice]) -> ServiceObjects {
+    ServiceObjects(
+      ports: hostPorts, externalIPs: externalIPs, bypassablePorts: bypassablePorts,
+      slices: slices.map(\.backends))
+  }
+
+  mutating func dropFieldsForPing() {
     hostPorts = []
     externalIPs = []
   }

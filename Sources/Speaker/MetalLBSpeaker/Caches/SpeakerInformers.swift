@@ -8,6 +8,7 @@ import KubernetesClient
 import Logging
 import MetalLBAPI
 import NetworkAddresses
+import NodeRules
 import ServiceLifecycle
 import Synchronization
 import Timekeeping
@@ -53,7 +54,7 @@ struct SpeakerInformers: Sendable {
       client: streamingClient,
       listPolicy: streamed, time: time, logger: logger
     ) { [options, sliceFilterChosen] service in
-      if !options.hasICMPReplies { service.dropFieldsForHostRules() }
+      if !options.hasICMPReplies { service.dropFieldsForPing() }
       // If there are too many LoadBalancer Services to name in a label selector, EndpointSlices are not filtered.
       // The EndpointSlice informer can then start before the Service list is complete.
       if service.info.isLoadBalancer,
@@ -155,6 +156,10 @@ extension SpeakerInformers {
   /// Returns the EndpointSlices of a Service that have been decodable.
   func slices(of key: NamespacedName) -> [CachedEndpointSlice] {
     endpointSlices.store.list(index: Self.serviceIndex, key: "\(key)").partial
+  }
+
+  func objects(of key: NamespacedName) -> ServiceObjects? {
+    services.store.lookup(key).ifPresent?.objects(with: slices(of: key))
   }
 
   /// Returns the endpoints of a Service. If only an undecodable EndpointSlice can have any, the Service keeps the

@@ -3,6 +3,7 @@ import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
+import NodeRules
 import Timekeeping
 
 /// Reads this speaker's Pod, DaemonSet and Node when the process shuts down.
@@ -66,31 +67,26 @@ struct WorkloadReader: Sendable {
     return daemonSet.ownerReference(controller: false, blockOwnerDeletion: false)
   }
 
-  /// Whether the next speaker on this node will have the given environment variable. Returns true if that cannot be
-  /// determined.
-  func replacementPodHas(environmentVariable name: String) async -> Bool {
-    await replacementPod { daemonSet in
-      let containers = daemonSet.spec?.template.spec.containers ?? []
-      return containers.isEmpty
-        || containers.contains { $0.env?.contains { $0.name == name } ?? false }
-    }
-  }
-
-  /// Whether the next speaker on this node will use connection handover. Returns true if that cannot be determined.
-  func replacementPodHasHandover() async -> Bool {
-    await replacementPod { daemonSet in
-      let variables = (daemonSet.spec?.template.spec.containers ?? []).flatMap { $0.env ?? [] }
-      let value = variables.first { $0.name == ExtensionVariable.connectionHandover }?.value
-      return value != FeatureState.disabled.rawValue
-        && daemonSet.metadata.annotations[DaemonSet.upstreamImageAnnotation] == nil
-    }
-  }
-
-  private func replacementPod(matches condition: (DaemonSet) -> Bool) async -> Bool {
+  /// Returns the features that the next speaker on this node will have enabled, or all if that cannot be determined.
+  func featuresOfReplacementPod() async -> Set<NodeFeature> {
     switch await fetchOwner(within: Self.templateRequestTimeout) {
-    case .unknown: true
-    case .deleted: false
-    case .found(let daemonSet): condition(daemonSet)
+    case .unknown: return Set(NodeFeature.allCases)
+    case .deleted: return []
+    case .found(let daemonSet):
+      let containers = daemonSet.spec?.template.spec.containers ?? []
+      func variable(_ name: String) -> EnvVar? {
+        containers.lazy.flatMap { $0.env ?? [] }.first { $0.name == name }
+      }
+      let features = NodeFeature.allCases.filter { feature in
+        switch feature {
+        case .ping: containers.isEmpty || variable(ExtensionVariable.icmpReplies) != nil
+        case .returnPaths: containers.isEmpty || variable(ExtensionVariable.returnPaths) != nil
+        case .bypass, .handover:
+          variable(ExtensionVariable.connectionHandover)?.value != FeatureState.disabled.rawValue
+            && daemonSet.metadata.annotations[DaemonSet.upstreamImageAnnotation] == nil
+        }
+      }
+      return Set(features)
     }
   }
 

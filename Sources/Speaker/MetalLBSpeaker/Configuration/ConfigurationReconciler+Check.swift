@@ -10,10 +10,7 @@ extension ConfigurationReconciler {
   struct ConfigurationCheck {
     let layer2: Layer2Reconciler
     let bgp: BGPReconciler?
-    /// Nil if `returnPaths` is disabled.
-    let returnPaths: ReturnPathReconciler?
-    /// Returns the warnings from other components, which log their warnings themselves.
-    let otherWarnings: @Sendable () -> [ConfigurationWarning]
+    let nodeRules: NodeRulesReporter
     /// Writes the result of each configuration check to the `ConfigurationState`, including problems specific to this
     /// node.
     let stateWriter: ConfigurationStateWriter
@@ -49,13 +46,12 @@ extension ConfigurationReconciler {
       informers.node(named: options.nodeName).map { node -> [ConfigurationWarning] in
         let labels = node.metadata.labels
         let returnPaths =
-          configurationCheck.returnPaths?.warnings
-          ?? valid.disabledReturnPathWarnings(nodeLabels: labels)
+          options.hasReturnPaths ? [] : valid.disabledReturnPathWarnings(nodeLabels: labels)
         return layer2.warnings(about: valid, labels: labels)
           + (bgp?.warnings(about: valid, labels: labels) ?? []) + returnPaths
       } ?? []
     let problems = bgp?.backend.configurationProblems ?? []
-    assessment.warnings = warnings + configurationCheck.otherWarnings() + unreadableInputWarnings
+    assessment.warnings = warnings + configurationCheck.nodeRules.warnings + unreadableInputWarnings
     assessment.problems += problems
     configurationCheck.stateWriter.report(assessment)
     for problem in problems where !configurationCheck.reportedProblems.contains(problem) {
@@ -83,7 +79,7 @@ extension ConfigurationReconciler {
   private func record(_ warning: ConfigurationWarning) {
     let message: Logger.Message =
       switch warning.reason {
-      case .portInUse: "another process is using a port required by a BGPPeer"
+      case .portInUse: "cannot open a port required by a BGPPeer"
       case .emptyPassword: "the password Secret of a BGPPeer is empty"
       case .noReturnPath: "a return path does not work on this node"
       case .unsupportedByBackend: "frr-k8s discards a setting of a BGPPeer"

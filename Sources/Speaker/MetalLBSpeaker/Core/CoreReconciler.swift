@@ -6,6 +6,7 @@ import KubernetesAPI
 import KubernetesClient
 import Logging
 import NetworkAddresses
+import NodeRules
 import Timekeeping
 
 /// Runs the `SpeakerStateMachine`: passes it the changes to objects and gossip, and performs its effects.
@@ -40,6 +41,8 @@ actor CoreReconciler: Reconciler {
   private let gossip: SpeakerGossip
   private let layer2: Layer2Reconciler
   private let bgp: BGPReconciler?
+  private let nodeRules: NodeRulesReconciler
+  private var feed: NodeRulesFeed
   private let metrics: SpeakerMetrics
   private let time: TimeSource
   private let logger: Logger
@@ -53,7 +56,8 @@ actor CoreReconciler: Reconciler {
 
   init(
     manager: Manager, core: SpeakerCore, informers: SpeakerInformers, gossip: SpeakerGossip,
-    layer2: Layer2Reconciler, bgp: BGPReconciler?, metrics: SpeakerMetrics,
+    layer2: Layer2Reconciler, bgp: BGPReconciler?, nodeRules: NodeRulesReconciler,
+    metrics: SpeakerMetrics,
     fetchProxyStatus: @escaping KubeProxyClient.StatusReader
   ) {
     self.core = core
@@ -61,6 +65,8 @@ actor CoreReconciler: Reconciler {
     self.gossip = gossip
     self.layer2 = layer2
     self.bgp = bgp
+    self.nodeRules = nodeRules
+    feed = nodeRules.feed
     self.metrics = metrics
     self.fetchProxyStatus = fetchProxyStatus
     time = manager.time
@@ -86,6 +92,9 @@ actor CoreReconciler: Reconciler {
       handle(input(for: name))
     }
     core.loaded.open()
+    let unready = Set(podReadiness.filter { !$0.value }.keys)
+    nodeRules.submit(
+      core.read { feed.load(from: $0, unreadySpeakers: unready, objects: informers.objects) })
     perform([.nodesChanged(affectsCandidates: true)])
   }
 
@@ -179,7 +188,15 @@ actor CoreReconciler: Reconciler {
     for input in core.takeSubmittedInputs() { handle(input) }
   }
 
-  private func handle(_ input: SpeakerCore.Input) { core.apply(input) { perform($0) } }
+  private func handle(_ input: SpeakerCore.Input) {
+    core.apply(input) { effects in
+      perform(effects)
+      nodeRules.submit(
+        core.read {
+          feed.inputs(after: input, effects: effects, in: $0, objects: informers.objects)
+        })
+    }
+  }
 
   // MARK: Effects
 

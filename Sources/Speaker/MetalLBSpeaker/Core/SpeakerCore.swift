@@ -103,7 +103,6 @@ extension SpeakerStateMachine.Settings {
     self.toleratedOutage = toleratedOutage
     loadBalancerClass = options.handledClass
     usesServiceProbes = options.usesServiceProbes
-    usesConnectionHandover = options.hasConnectionHandover
     drainOn = options.drainOn
     sessionsOutliveSpeaker = options.bgpType != .native
     usesGracefulRestart = options.gossip?.usesKernelProbes ?? false

@@ -13,7 +13,7 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
   let bgp: BGPReconciler?
   let informers: SpeakerInformers
   let gossip: SpeakerGossip
-  let handover: HandoverReconciler?
+  let nodeRules: NodeRulesReconciler
   let workload: WorkloadReader
   let stateWriter: ConfigurationStateWriter
   let onReady: @Sendable (MetalLBSpeakerService.ReadinessCheck) -> Void
@@ -37,7 +37,7 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
     await coreReconciler.load()
     try await layer2.waitForRecordedOwners()
     onReady(.configuration)
-    try await handover?.waitForRules()
+    try await nodeRules.waitForHandover()
     try await layer2.interfacesLoaded.wait()
     await coreReconciler.start()
     layer2.didCompleteInitialSync()

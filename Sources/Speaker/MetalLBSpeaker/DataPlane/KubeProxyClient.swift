@@ -1,7 +1,9 @@
 import Announcement
 import AsyncHTTPClient
+import LinuxNetwork
 import NIOCore
 import NIOHTTP1
+import NetworkAddresses
 
 /// A client for kube-proxy's HTTP endpoints on this node.
 struct KubeProxyClient: Sendable {
@@ -19,8 +21,8 @@ struct KubeProxyClient: Sendable {
     return HTTPClient(eventLoopGroupProvider: .singleton, configuration: options)
   }()
 
-  /// The URLs for kube-proxy's default `--metrics-bind-address` and `--healthz-bind-address`, on IPv4 and IPv6 nodes.
-  private let metricsOrigins = ["http://127.0.0.1:10249", "http://[::1]:10249"]
+  /// Returns the node's own addresses. Some monitoring setups bind the metrics port to one of them.
+  let nodeAddresses: @Sendable () -> [IPAddress]
   private let healthURL = "http://127.0.0.1:10256/healthz"
 
   /// Returns kube-proxy's sync state from the preferred page or else from the other one, or nil if no kube-proxy responds.
@@ -49,11 +51,16 @@ struct KubeProxyClient: Sendable {
     }
   }
 
-  /// Returns a small page of the metrics port, from the first origin that serves it.
+  /// Returns a small page of the metrics port, from the first address of this node that serves it.
   private func fetch(_ path: String, timeout: TimeAmount = timeout) async -> (
     origin: String, body: String
   )? {
-    for origin in metricsOrigins {
+    for host in [.v4(IPv4Address(rawValue: 0x7f00_0001)), .v6(IPv6Address(rawValue: 1))]
+      + nodeAddresses()
+    {
+      // A Node can also report an address that only NAT connects to it.
+      guard host.isLoopback || (try? RouteLookup(to: host))?.isLocal == true else { continue }
+      let origin = host.family == .ipv4 ? "http://\(host):10249" : "http://[\(host)]:10249"
       if let body = await Self.get(origin + path, timeout: timeout) {
         return (origin, String(decoding: body, as: UTF8.self))
       }
@@ -61,14 +68,13 @@ struct KubeProxyClient: Sendable {
     return nil
   }
 
-  /// Returns `nftables`, `iptables` or `ipvs`, or nil if no kube-proxy responds.
-  func mode(timeout: TimeAmount) async -> String? {
-    await fetch("/proxyMode", timeout: timeout)?.body
-  }
-
-  /// Returns the `/configz` page, or nil if no kube-proxy responds.
-  func configuration() async -> String? {
-    await fetch("/configz", timeout: Self.metricsTimeout)?.body
+  /// Returns kube-proxy's mode, such as `nftables`, and its `/configz` page. Each is nil if kube-proxy does not respond.
+  func modeAndConfiguration(timeout: Duration) async -> (mode: String?, configuration: String?) {
+    guard let server = await fetch("/proxyMode", timeout: TimeAmount(timeout)) else {
+      return (nil, nil)
+    }
+    let page = await Self.get(server.origin + "/configz", timeout: Self.metricsTimeout)
+    return (server.body, page.map { String(decoding: $0, as: UTF8.self) })
   }
 
   static func get(_ url: String, timeout: TimeAmount = timeout) async -> [UInt8]? {

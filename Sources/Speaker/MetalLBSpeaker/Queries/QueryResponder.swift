@@ -9,6 +9,7 @@ import Layer2Transport
 import Logging
 import MetalLBAPI
 import NetworkAddresses
+import NodeRules
 import PathTracing
 import Timekeeping
 
@@ -26,8 +27,7 @@ actor QueryResponder {
   private let client: APIClient
   private let layer2: Layer2Reconciler
   private let bgp: BGPReconciler?
-  private let handover: HandoverReconciler?
-  private let dataPlane: DataPlaneDetector
+  private let nodeRules: NodeRulesReconciler
   private let time: TimeSource
   private let logger: Logger
   private var rateLimiter = QueryRateLimiter()
@@ -36,15 +36,14 @@ actor QueryResponder {
 
   init(
     options: SpeakerOptions, client: APIClient, layer2: Layer2Reconciler, bgp: BGPReconciler?,
-    handover: HandoverReconciler?, dataPlane: DataPlaneDetector, time: TimeSource,
+    nodeRules: NodeRulesReconciler, time: TimeSource,
     logger: Logger
   ) {
     self.options = options
     self.client = client
     self.layer2 = layer2
     self.bgp = bgp
-    self.handover = handover
-    self.dataPlane = dataPlane
+    self.nodeRules = nodeRules
     self.time = time
     self.logger = logger
   }
@@ -100,11 +99,11 @@ actor QueryResponder {
         return SpeakerResponse(id: query.id, version: options.version, error: .notServed)
       }
     }
-    let dataPlane = await dataPlane.detect()
+    let dataPlane = await nodeRules.detectDataPlane()
     response.dataPlane = dataPlane
     if query.includes(.rules) { response.rules = await ThirdPartyFilters.allRules() }
     if query.includes(.handover) {
-      response.handover = await handover?.response(for: target?.service, in: view)
+      response.handover = await nodeRules.handoverResponse(for: target?.service, in: view.cluster)
     }
     if query.includes(.nodes) { response.nodes = view.cluster.response }
     await layer2.respond(to: query, about: target, in: view, into: &response)
@@ -128,7 +127,7 @@ actor QueryResponder {
     let endpoints = EndpointProbe.sample(of: target.object, slices?.items ?? [], on: node)
     guard
       let tracer = try? PathTracer(
-        node: node, dataPlane: dataPlane, gatewayBridge: self.dataPlane.ovnGateway?.bridge,
+        node: node, dataPlane: dataPlane, gatewayBridge: nodeRules.ovnGateway?.bridge,
         target: target, endpoints: endpoints,
         runProbe: layer2.runProbe)
     else { return }

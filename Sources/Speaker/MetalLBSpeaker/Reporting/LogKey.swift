@@ -21,4 +21,5 @@ enum LogKey {
   static let reason = "reason"
   static let service = "service"
   static let services = "services"
+  static let table = "table"
 }

@@ -28,6 +28,8 @@ extension MetalLBSpeakerService {
       "Number of packets that this node has forwarded to another node because it does not hold their connection",
     "metallb_handover_connections":
       "Number of open TCP connections from external clients to load balancer IPs that pass through this node",
+    "metallb_node_rules_active":
+      "Whether a feature that needs rules in this node's kernel works (1) or not (0), by feature and by the reason why it does not",
     "metallb_speaker_services":
       "Number of LoadBalancer Services in the cluster as observed by this speaker, by state",
 

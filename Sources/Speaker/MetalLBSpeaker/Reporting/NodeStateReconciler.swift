@@ -49,7 +49,7 @@ actor NodeStateReconciler: Reconciler {
   init(
     manager: Manager, options: SpeakerOptions, client: APIClient, informers: SpeakerInformers,
     core: SpeakerCore, layer2: Layer2Reconciler, bgp: BGPReconciler?,
-    handover: HandoverReconciler?, dataPlane: DataPlaneDetector,
+    nodeRules: NodeRulesReconciler,
     stateWriter: ConfigurationStateWriter
   ) {
     self.options = options
@@ -61,8 +61,8 @@ actor NodeStateReconciler: Reconciler {
     self.stateWriter = stateWriter
     (queue, logger) = (manager.makeQueue(), manager.logger)
     queryResponder = QueryResponder(
-      options: options, client: client, layer2: layer2, bgp: bgp, handover: handover,
-      dataPlane: dataPlane, time: manager.time, logger: manager.logger)
+      options: options, client: client, layer2: layer2, bgp: bgp, nodeRules: nodeRules,
+      time: manager.time, logger: manager.logger)
   }
 
   nonisolated var watches: [Watch<Key>] {

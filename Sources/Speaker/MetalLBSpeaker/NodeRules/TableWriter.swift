@@ -1,0 +1,189 @@
+import KubernetesAPI
+package import LinuxNetwork
+
+/// Everything in an nftables table except for the elements of its sets.
+package struct TableLayout: Sendable, Equatable {
+  typealias Rule = [NetfilterExpression]
+
+  struct Chain: Sendable, Equatable {
+    var definition: NetfilterChain
+    var rules: [Rule]
+
+    init(_ name: String, hook: NetfilterChain.Hook? = nil, _ rules: [Rule]) {
+      (definition, self.rules) = (NetfilterChain(name: name, hook: hook), rules)
+    }
+  }
+
+  var name: String
+  var family = NetfilterFamily.inet
+  var counters: [String] = []
+  var sets: [NetfilterSet] = []
+  /// The chains, each after those that it jumps to.
+  var chains: [Chain] = []
+  /// The chains that only elements jump to, keyed by name. They come and go without a rewrite of the table.
+  fileprivate var branches: [String: [Rule]] = [:]
+
+  init(name: String, family: NetfilterFamily = .inet) { (self.name, self.family) = (name, family) }
+
+  /// Adds a chain that elements can jump to. Returns its name, which depends only on the rules.
+  mutating func addBranch(_ prefix: String, _ rules: [Rule]) -> String {
+    let name = "\(prefix)-\(String(rules.encoded.stableHash, radix: 16))"
+    branches[name] = rules
+    return name
+  }
+
+  /// Throws if the kernel lacks anything that the table needs. Changes nothing.
+  func check(with socket: borrowing NetfilterSocket) throws(LinuxError) {
+    var transaction = NetfilterTransaction(table: "metallb-check", family: family)
+    create(in: &transaction)
+    try socket.commit(transaction, isDryRun: true)
+  }
+
+  fileprivate var ruleCount: Int {
+    chains.reduce(0) { $0 + $1.rules.count } + branches.values.reduce(0) { $0 + $1.count }
+  }
+
+  fileprivate func differsOnlyInBranches(from other: Self) -> Bool {
+    var layout = self
+    layout.branches = other.branches
+    return layout == other
+  }
+
+  fileprivate func create(in transaction: inout NetfilterTransaction) {
+    transaction.addTable()
+    for counter in counters { transaction.addCounter(counter) }
+    for set in sets { transaction.add(set) }
+    for chain in chains { transaction.add(chain.definition, rules: chain.rules) }
+    for (name, rules) in branches.sorted(by: { $0.key < $1.key }) {
+      transaction.add(NetfilterChain(name: name), rules: rules)
+    }
+  }
+}
+
+/// An element, and the name of its set.
+struct TableElement: Sendable, Hashable {
+  var set: String
+  var element: NetfilterElement
+
+  init(_ element: NetfilterElement, in set: String) { (self.set, self.element) = (set, element) }
+}
+
+/// An nftables table as it should be. Its sets hold the elements of some entries, which expire unless they are renewed.
+package struct RuleTable<Key: Hashable & Sendable, Value: Equatable & Sendable>: Sendable {
+  /// A layout without chains stands for no table.
+  var layout: TableLayout
+  var entries: [Key: Value] = [:]
+  /// All elements are renewed together, and rarely, because each transaction makes a running `iptables-save` start over.
+  var renewalInterval = Duration.zero
+  var elements: @Sendable (Key, Value) -> [TableElement] = { _, _ in [] }
+}
+
+/// What writing the tables of a feature has found.
+package struct WriteReport: Sendable {
+  /// The tables from which another process had removed rules, such as `inet metallb`.
+  var restoredTables: [String] = []
+  /// The number of packets that handover has forwarded since its last write.
+  var forwardedPackets: UInt64 = 0
+
+  package init() {}
+}
+
+/// Makes one of the kernel's tables match a ``RuleTable``, with a single transaction that contains only the differences.
+///
+/// Each write also restores the rules that another process has removed. It does not use the kernel's notifications for
+/// that, because those would include everything that kube-proxy writes.
+package struct TableWriter<Key: Hashable & Sendable, Value: Equatable & Sendable>: Sendable {
+  private struct Written {
+    var table: RuleTable<Key, Value>
+    var renewalTime: ContinuousClock.Instant
+    /// The generation of the ruleset at which the table was last known to be intact.
+    var generation: UInt32
+  }
+
+  /// Whether the kernel's table, or its absence, is this writer's work and not a previous speaker's.
+  private(set) var hasTakenOver = false
+  private var written: Written?
+
+  package init() {}
+
+  /// Returns whether the table was replaced or removed, which resets its counters.
+  ///
+  /// - Throws: The kernel's error. The next write then replaces the table.
+  @discardableResult
+  package mutating func write(
+    _ table: RuleTable<Key, Value>, through socket: borrowing NetfilterSocket,
+    now: ContinuousClock.Instant,
+    report: inout WriteReport
+  ) throws(LinuxError) -> Bool {
+    let (name, family) = (table.layout.name, table.layout.family)
+    let removal = NetfilterTransaction.removing(table: name, family: family)
+    let old = exchange(&written, with: nil)
+    hasTakenOver = true
+    guard !table.layout.chains.isEmpty else {
+      let exists = try old == nil ? socket.ruleCount(in: name, family: family) > 0 : true
+      if exists { try socket.commit(removal) }
+      return true
+    }
+    let generation = try socket.generation()
+    // If another process commits first, the generation ends up higher, and the next write checks the table.
+    var new = Written(table: table, renewalTime: now, generation: generation &+ 1)
+    if let old, table.layout.differsOnlyInBranches(from: old.table.layout) {
+      if generation != old.generation,
+        try socket.ruleCount(in: name, family: family) != old.table.layout.ruleCount
+      {
+        report.restoredTables.append("\(family) \(name)")
+      } else {
+        let isRenewal = now - old.renewalTime >= table.renewalInterval
+        let update = Self.update(from: old.table, to: table, isRenewal: isRenewal)
+        // The removal of an element that has expired fails the transaction.
+        if (try? socket.commit(update)) != nil {
+          if !isRenewal { new.renewalTime = old.renewalTime }
+          if update.isEmpty { new.generation = generation }
+          written = new
+          return false
+        }
+      }
+    }
+    var replacement = removal
+    table.layout.create(in: &replacement)
+    for (set, elements) in Self.bySet(table.entries.flatMap(table.elements)) {
+      replacement.add(elements, to: set)
+    }
+    try socket.commit(replacement)
+    written = new
+    return true
+  }
+
+  private static func update(
+    from old: RuleTable<Key, Value>, to new: RuleTable<Key, Value>, isRenewal: Bool
+  ) -> NetfilterTransaction {
+    var transaction = NetfilterTransaction(table: new.layout.name, family: new.layout.family)
+    var (removed, added) = (Set<TableElement>(), Set<TableElement>())
+    for (key, value) in old.entries where isRenewal || new.entries[key] != value {
+      removed.formUnion(old.elements(key, value))
+    }
+    for (key, value) in new.entries where isRenewal || old.entries[key] != value {
+      added.formUnion(new.elements(key, value))
+    }
+    // Adding an element that exists does not extend its lifetime.
+    let unchanged = isRenewal ? [] : added.intersection(removed)
+    for (name, rules) in new.layout.branches where old.layout.branches[name] == nil {
+      transaction.add(NetfilterChain(name: name), rules: rules)
+    }
+    for (set, elements) in bySet(removed.subtracting(unchanged)) {
+      transaction.remove(elements, from: set)
+    }
+    for (set, elements) in bySet(added.subtracting(unchanged)) {
+      transaction.add(elements, to: set)
+    }
+    for name in old.layout.branches.keys where new.layout.branches[name] == nil {
+      transaction.deleteChain(name)
+    }
+    return transaction
+  }
+
+  private static func bySet(_ elements: some Sequence<TableElement>) -> [String: [NetfilterElement]]
+  {
+    elements.reduce(into: [:]) { $0[$1.set, default: []].append($1.element) }
+  }
+}

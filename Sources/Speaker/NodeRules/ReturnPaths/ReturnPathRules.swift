@@ -1,0 +1,18 @@
+package import ClusterConfiguration
+
+/// The return paths that a node should have. They exist on every selected node, whether or not it announces an address,
+/// so a failover does not wait for them.
+package struct ReturnPathRules: Sendable, Hashable {
+  package let requests: [ReturnPathRequest]
+  package var settings: ReturnPathSettings
+  /// The name of the gateway bridge, if OVN-Kubernetes runs in shared gateway mode.
+  package var sharedGatewayBridge: String?
+  /// Whether requests may be missing because part of the configuration cannot be read. If so, the paths of the previous
+  /// speaker stay as they are.
+  package var mayLackRequests = false
+
+  package init(_ requests: [ReturnPathRequest], settings: ReturnPathSettings) {
+    self.requests = requests
+    self.settings = settings
+  }
+}

@@ -1,0 +1,165 @@
+import Announcement
+import ClusterConfiguration
+import KubernetesAPI
+import MetalLBAPI
+import Testing
+
+@testable import NodeRules
+
+/// Tests the lifecycle that all features share. The simulator tests what handover and the bypass do for clients.
+@Suite struct NodeRulesStateMachineTests {
+  /// A node without Services, whose kernel replies at once.
+  private struct Harness {
+    var machine: NodeRulesStateMachine
+    var now = ContinuousClock.now
+    var proxyMode: String? = "nftables"
+    var proxyConfiguration: String? =
+      #"{"kubeproxy.config.k8s.io":{"NFTables":{"MasqueradeBit":14},"IPTables":{"MasqueradeBit":14}}}"#
+    var failure: InactiveReason?
+    var statuses: [NodeFeature: FeatureStatus] = [:]
+    var warnings: [String] = []
+    var writes: [(feature: NodeFeature, time: ContinuousClock.Instant)] = []
+    var passCount = 0
+
+    init(_ features: Set<NodeFeature> = Set(NodeFeature.allCases), isPermitted: Bool = true) {
+      var inheritance = NodeRulesStateMachine.Inheritance()
+      inheritance.isPermitted = isPermitted
+      machine = NodeRulesStateMachine(.init(node: "a", features: features), inheriting: inheritance)
+    }
+
+    mutating func start() {
+      var settings = SpeakerStateMachine.Settings(policy: Layer2Policy(node: "a"))
+      settings.usesGracefulRestart = true
+      var speaker = SpeakerStateMachine(settings)
+      for input: SpeakerStateMachine.Input in [
+        .nodes([Node(metadata: ObjectMeta(name: "a"))]), .members([:]), .start,
+      ] {
+        _ = speaker.handle(input, now: now)
+      }
+      handle([.overview(ClusterOverview(speaker))])
+    }
+
+    mutating func run(seconds: Int) {
+      let end = now + .seconds(seconds)
+      while let deadline = machine.nextDeadline, deadline <= end {
+        (now, passCount) = (deadline, passCount + 1)
+        handle([])
+      }
+      now = end
+    }
+
+    mutating func handle(_ inputs: [NodeRulesStateMachine.Input]) {
+      var replies: [NodeRulesStateMachine.Input] = []
+      for effect in machine.handle(inputs, now: now) {
+        switch effect {
+        case .setRules(let feature, _):
+          writes.append((feature, now))
+          replies.append(.rulesWritten(feature, failure: failure))
+        case .readDataPlane:
+          var evidence = DataPlaneEvidence()
+          (evidence.kubeProxyMode, evidence.kubeProxyConfiguration) = (
+            proxyMode, proxyConfiguration
+          )
+          replies.append(.dataPlane(evidence))
+        case .readInterfaces: replies.append(.interfaces([]))
+        case .checkPaths: replies.append(.pathProbeCounts([:]))
+        case .scanConnections: replies.append(.connections(.init(counts: [:])))
+        case .statusChanged(let feature, let status): statuses[feature] = status
+        case .warningsChanged(let new): warnings = new.map(\.message)
+        default: break
+        }
+      }
+      if !replies.isEmpty { handle(replies) }
+    }
+
+    var reasons: [InactiveReason?] {
+      NodeFeature.allCases.map { statuses[$0].map(\.reason) ?? .starting }
+    }
+  }
+
+  @Test(
+    arguments: [
+      ("nftables", [nil, nil, nil, nil]), ("ipvs", [nil, .ipvs, .ipvs, .ipvs]),
+      (nil, [.noKubeProxy, .unsupportedDataPlane, nil, .unsupportedDataPlane]),
+    ] as [(String?, [InactiveReason?])])
+  func `Every feature has a status at rest`(mode: String?, reasons: [InactiveReason?]) {
+    var node = Harness()
+    node.proxyMode = mode
+    node.start()
+    node.run(seconds: 31)
+    #expect(node.reasons == reasons)
+    #expect(node.warnings.count == (mode == "ipvs" ? 1 : 0))
+  }
+
+  @Test func `Without permission, nothing is written`() {
+    var node = Harness(isPermitted: false)
+    node.start()
+    node.run(seconds: 60)
+    #expect(node.reasons.allSatisfy { $0 == .permissionDenied } && node.writes.isEmpty)
+    #expect(node.warnings.map { $0.contains("NET_ADMIN") } == [true])
+  }
+
+  @Test func `The bypass outlives kube-proxy, but not its mark`() {
+    var node = Harness()
+    node.start()
+    (node.proxyMode, node.proxyConfiguration) = (nil, nil)
+    node.run(seconds: 60)
+    #expect(node.statuses[.bypass] == .active)
+    (node.proxyMode, node.proxyConfiguration) = ("nftables", #"{"kubeproxy.config.k8s.io":{}}"#)
+    node.run(seconds: 10)
+    #expect(node.statuses[.bypass] == .inactive(.unknownMasqueradeMark))
+  }
+
+  @Test(arguments: [
+    (NodeFeature.bypass, [0, 1, 3, 7, 15, 31]), (.handover, [0, 1, 3, 7, 15, 31]),
+    (.ping, [0, 1, 3, 7, 15, 25]),
+    (.returnPaths, Array(0...31)),
+  ])
+  func `Rejected rules are tried again`(feature: NodeFeature, seconds: [Int]) {
+    var node = Harness([feature])
+    let start = node.now
+    node.failure = .kernel("no")
+    node.start()
+    node.run(seconds: 31)
+    #expect(node.writes.map { $0.time - start } == seconds.map { .seconds($0) })
+    #expect(node.statuses[feature] == .inactive(.kernel("no")))
+    node.failure = nil
+    node.run(seconds: 32)
+    #expect(node.statuses[feature] == .active)
+  }
+
+  @Test func `A removal that fails is tried again`() {
+    var node = Harness([.returnPaths])
+    (node.proxyMode, node.failure) = ("ipvs", .kernel("no"))
+    node.start()
+    node.run(seconds: 2)
+    #expect(node.machine.leftovers.unlessInherited == [.returnPaths])
+    node.failure = nil
+    node.run(seconds: 60)
+    #expect(node.writes.count == 4 && node.machine.leftovers.unlessInherited.isEmpty)
+  }
+
+  @Test func `With the default features, an idle node wakes up about twice a minute`() {
+    var node = Harness([.bypass, .handover])
+    node.start()
+    node.run(seconds: 600)
+    node.passCount = 0
+    node.run(seconds: 600)
+    #expect(20...24 ~= node.passCount)
+  }
+
+  @Test(
+    arguments: [
+      (.restart, [.bypass], [.handover, .ping, .returnPaths]),
+      (.uninstall, NodeFeature.allCases, []),
+      (.containerStop, [.bypass], [.ping, .returnPaths]), (.nodeDrain, [.bypass, .ping], []),
+    ] as [(SpeakerShutdownReason, [NodeFeature], [NodeFeature])])
+  func `Rules stay after the exit only while something needs them`(
+    reason: SpeakerShutdownReason, unused: [NodeFeature], unlessInherited: [NodeFeature]
+  ) {
+    var node = Harness()
+    node.start()
+    node.handle([.shutdown(reason)])
+    #expect(node.machine.leftovers == (unused, unlessInherited))
+  }
+}
