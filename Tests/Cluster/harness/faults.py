@@ -2,11 +2,14 @@
 
 import contextlib
 import datetime
+import ipaddress
 import itertools
 import os
 import pathlib
 import re
+import select
 import signal
+import socket
 from collections.abc import Callable, Collection, Iterator
 from typing import TypeVar
 
@@ -59,6 +62,30 @@ def without_scheduler(lab: Lab) -> Fault:
 
 def without_api_server(lab: Lab) -> Fault:
     return paused(lab.processes("control", "kube-apiserver"))
+
+
+@contextlib.contextmanager
+def without_kube_proxy(lab: Lab) -> Iterator[None]:
+    """Kills kube-proxy on every node, and pauses the processes that would restart it. Its rules stay."""
+    pids = lab.node_processes("kube-proxy")
+    parents = [int(re.search(r"PPid:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1]) for pid in pids]
+    with paused(parents):
+        send(signal.SIGKILL, pids)
+        yield
+    for node in lab.nodes:
+        lab.wait_for_kube_proxy(node)
+
+
+@contextlib.contextmanager
+def unready(lab: Lab, node: str) -> Iterator[None]:
+    """Reports a node's Pod of `web` as not ready. The kubelet is paused, because it would correct that."""
+    name = lab.pod_on(node)["metadata"]["name"]
+
+    def set_condition(status):
+        lab.api.patch("Pod", name, strategy="strategic-merge", status={"conditions": [{"type": "Ready", "status": status}]})
+
+    with paused(lab.processes(node, "kubelet")), changed(set_condition, "False", "True"):
+        yield
 
 
 @contextlib.contextmanager
@@ -221,3 +248,39 @@ def second_network(lab: Lab, first_host: str = "client") -> Iterator[None]:
             cleanup.callback(lab.on, "switch", f"ip link delete {host}-eth1")
             lab.on(host, f"ip address add 198.18.0.{number + 1}/24 dev eth1; ip link set eth1 up")
         yield
+
+
+@contextlib.contextmanager
+def learning_gateway(addresses: Collection[str]) -> Iterator[None]:
+    """Makes the client learn addresses as Cisco ACI does: from ARP, from NDP, and from the source of every packet.
+
+    The latest frame wins, and the entries do not expire.
+    """
+    names = {ipaddress.ip_address(address).packed: address for address in addresses}
+    entries = {}
+
+    def sender(frame):
+        if frame[12:14] == b"\x86\xdd":
+            is_advertisement = frame[20] == socket.IPPROTO_ICMPV6 and frame[54] == 136
+            return frame[62:78] if is_advertisement else frame[22:38]
+        return {b"\x08\x00": frame[26:30], b"\x08\x06": frame[28:32]}.get(frame[12:14])
+
+    def learn():
+        latest = {}
+        select.select([link], [], [], 0.2)
+        with contextlib.suppress(BlockingIOError):
+            while frame := link.recv(128, socket.MSG_DONTWAIT):
+                if address := names.get(sender(frame)):
+                    latest[address] = frame[6:12].hex(":")
+        for address, mac in latest.items() - entries.items():
+            run(["ip", "neighbour", "replace", address, "lladdr", mac, "dev", "eth0", "nud", "permanent"])
+        entries.update(latest)
+
+    with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as link:
+        link.bind(("eth0", 3))  # ETH_P_ALL
+        try:
+            with repeating(learn, 0):
+                yield
+        finally:
+            for address in entries:
+                run(["ip", "neighbour", "delete", address, "dev", "eth0"])

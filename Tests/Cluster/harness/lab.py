@@ -167,15 +167,21 @@ class Lab(contextlib.AbstractContextManager):
         return found
 
     def configure_kube_proxy(self, file: str, text: str) -> None:
-        """Writes the file `proxy-mode` or `proxy-settings` of each node, and waits until kube-proxy has restarted."""
+        """Writes the file `proxy-mode` or `proxy-settings` of each node, and waits until kube-proxy has restarted.
+
+        `NODE_ADDRESS` in the text stands for the node's IPv4 address.
+        """
         old = {node: self.processes(node, "kube-proxy") for node in self.nodes}
-        for pids in old.values():
+        for node, pids in old.items():
             state = re.search(r"\bSTATE=([^\0]*)", pathlib.Path(f"/proc/{pids[0]}/environ").read_text())[1]
-            pathlib.Path(state, file).write_text(f"{text}\n")
+            pathlib.Path(state, file).write_text(text.replace("NODE_ADDRESS", self.host_address(node)) + "\n")
             os.kill(pids[0], signal.SIGTERM)
         for node, pids in old.items():
             wait_until(lambda: pids[0] not in self.processes(node, "kube-proxy"), f"kube-proxy stops on {node}")
-            self.on(node, "curl --silent --fail --retry 60 --retry-delay 1 --retry-all-errors http://127.0.0.1:10256/healthz")
+            self.wait_for_kube_proxy(node)
+
+    def wait_for_kube_proxy(self, node: str) -> None:
+        self.on(node, "curl --silent --fail --retry 60 --retry-delay 1 --retry-all-errors http://127.0.0.1:10256/healthz")
 
     def node_processes(self, name: str) -> list[int]:
         return [pid for node in self.nodes for pid in self.processes(node, name)]
@@ -184,6 +190,13 @@ class Lab(contextlib.AbstractContextManager):
         """Returns the IDs of the processes in one of a Pod's containers."""
         identifier = pod["status"]["containerStatuses"][container]["containerID"].split("/")[-1]
         return self.processes(pod["spec"]["nodeName"], cgroup=identifier)
+
+    def pod_on(self, node: str, app: str = "web") -> JSONObject:
+        [pod] = self.api.list("Pod", labels=f"app={app}", fields=f"spec.nodeName={node}")
+        return pod
+
+    def pod_netns(self, node: str, app: str = "web") -> str:
+        return f"/proc/{self.pod_processes(self.pod_on(node, app))[0]}/ns/net"
 
     def cached_owner(self, address: str) -> str | None:
         """Returns the node in the client's neighbor entry for a layer 2 address, or None."""

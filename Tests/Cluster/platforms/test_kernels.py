@@ -9,6 +9,7 @@ import re
 
 import pytest
 
+from harness.api import new_object
 from harness.commands import attempt, run
 from harness.control_plane import ControlPlane
 from harness.faults import changed, excluded, filtering
@@ -88,6 +89,20 @@ def check_failover(guest, uplink, addresses):
 
 def has_session(guest):
     return "Established" in guest.plane.birdc("show protocols node")
+
+
+def tables(guest):
+    return set(re.findall(r"metallb\S*", guest.run("nft list tables")))
+
+
+def in_ipvs_mode(guest):
+    def restart_kube_proxy(mode):
+        guest.stop("kube-proxy")
+        guest.run("nft list tables | sed '/metallb/d; s/^/delete /' | nft -f -")
+        guest.run("modprobe -a ip_vs ip_vs_rr dummy" if mode == "ipvs" else "ip link delete kube-ipvs0; ipvsadm --clear")
+        guest.start("kube-proxy", emulation.kube_proxy(1, mode))
+
+    return changed(restart_kube_proxy, "ipvs", "iptables")
 
 
 def test_request_on_a_vlan_gets_no_reply_on_its_parent(guest):
@@ -201,23 +216,39 @@ def test_connections_survive_a_handover_in_both_directions(guest):
 
 @release_only
 def test_in_ipvs_mode_the_tables_are_removed_and_addresses_still_move(guest):
-    def tables():
-        return set(re.findall(r"metallb\S*", guest.run("nft list tables")))
-
-    def restart_kube_proxy(mode):
-        guest.stop("kube-proxy")
-        guest.run("nft list tables | sed '/metallb/d; s/^/delete /' | nft -f -")
-        guest.run("modprobe -a ip_vs ip_vs_rr dummy" if mode == "ipvs" else "ip link delete kube-ipvs0; ipvsadm --clear")
-        guest.start("kube-proxy", emulation.kube_proxy(1, mode))
-
     addresses = guest.expose(PLAIN) + guest.expose(VLAN_ON_BOND)
-    eventually(lambda: tables() == {"metallb", "metallb-handover"}, "the speaker has its tables")
-    with changed(restart_kube_proxy, "ipvs", "iptables"):
+    eventually(lambda: tables(guest) == {"metallb", "metallb-handover"}, "the speaker has its tables")
+    with in_ipvs_mode(guest):
         for address in addresses:
             eventually(lambda: address in guest.run("ip address show kube-ipvs0"), f"IPVS has {address}")
-        eventually(lambda: not tables(), "the speaker removes its tables")
+        eventually(lambda: not tables(guest), "the speaker removes its tables")
         wait_until_served(addresses)
         check_failover(guest, "eth1", addresses[:2])
+
+
+@release_only
+def test_in_ipvs_mode_no_connection_fails_once_a_failed_node_is_bypassed(guest):
+    """The second endpoint is in the host network of node-2. Only connections after the failure matter, so it has no server."""
+    [address] = guest.expose(PLAIN, 112, families=1)
+    name = f"web-{PLAIN.number}-112"
+    pod = CLUSTER.addresses(12)[0]
+    fields = {
+        "labels": {"kubernetes.io/service-name": name},
+        "addressType": "IPv4",
+        "endpoints": [{"addresses": [pod], "nodeName": "node-2", "conditions": {"ready": True}}],
+        "ports": [{"name": "tcp-80", "port": 80}],
+    }
+    eventually(lambda: f"{address} expires" in on("node-2", "nft list table ip metallb-handover"), "the speakers have met")
+    with in_ipvs_mode(guest):
+        eventually(lambda: address in guest.run("ip address show kube-ipvs0"), f"IPVS has {address}")
+        eventually(lambda: "metallb-handover" not in tables(guest), "the speaker notices the mode")
+        wait_until_served([address])
+        with guest.plane.api.applied(new_object("discovery.k8s.io/v1", "EndpointSlice", f"{name}-node-2", **fields)):
+            eventually(lambda: f"{pod}:80" in guest.run(f"ipvsadm --list -n -t {address}:80"), "IPVS uses both endpoints")
+            with filtering(None, "prerouting", 'iifname "node-2-*" drop', family="bridge"):
+                eventually(lambda: "metallb-bypass" in tables(guest), "node-1 bypasses the Pod")
+                assert [fetch(address, connect_timeout=10, timeout=30) for _ in range(20)] == [True] * 20
+        eventually(lambda: "metallb-bypass" not in tables(guest), "the bypass ends")
 
 
 @release_only

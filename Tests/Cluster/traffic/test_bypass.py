@@ -1,5 +1,6 @@
 """With the default settings, new connections avoid the Pods of a failed node long before Kubernetes notices the failure."""
 
+import collections
 import contextlib
 import re
 import signal
@@ -11,12 +12,16 @@ import pytest
 from harness import NAMESPACE, faults
 from harness.api import metallb_object
 from harness.commands import run
-from harness.traffic import Requests, connects, repeating, wait_until_serving
-from harness.waiting import wait_until
+from harness.flows import UDP_PORTS, Flows, replying_node
+from harness.prometheus import Prometheus
+from harness.traffic import Requests, connect, connects, repeating, wait_until_serving
+from harness.waiting import seconds_until, wait_until
 
 pytestmark = pytest.mark.release
 # The usual outage is 4 s, and other labs on the machine can add to it. Kubernetes needs at least 40 s.
 OUTAGE_SECONDS = 10
+# How long established UDP flows wait for a node after its failure has been detected.
+PATIENCE_SECONDS = 8
 
 
 def bypassing_nodes(lab):
@@ -45,11 +50,83 @@ def assert_quick_recovery(lab, addresses, node, record_property):
     wait_until(lambda: not bypassing_nodes(lab), "the rules are gone", 30)
 
 
+def serve_udp(lab, installation):
+    """Returns the addresses of a UDP Service, their owner, and the two other nodes.
+
+    It is the only Service, so that kube-proxy handles its changes without a pause.
+    """
+    installation.create_layer2_pool()
+    installation.deploy()
+    addresses = installation.expose("dns", "layer2", ports=UDP_PORTS)
+    owner = lab.default_owner(addresses[0])
+    wait_until(lambda: lab.responders(addresses[0]) == {owner}, "the address is announced")
+    return addresses, owner, *(node for node in lab.nodes if node != owner)
+
+
+def responding_pod(address):
+    with contextlib.suppress(OSError), connect(address, 80, 5) as connection:
+        connection.sendall(b"GET / HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n")
+        return re.search(r"pod ([\w-]+)", connection.makefile().read())[1]
+
+
+def test_the_speakers_report_the_bypass_and_handover_as_active_before_any_failure(lab, installation):
+    series = 'metallb_node_rules_active{feature=~"Bypass|Handover"}'
+
+    def find(query):
+        return sorted((labels["pod"], labels["feature"], labels.get("reason", "")) for labels in prometheus.query(query))
+
+    def are_active():
+        pods = sorted(pod["metadata"]["name"] for pod in installation.speakers())
+        assert find(series) == find(f"{series} == 1") == [(pod, name, "") for pod in pods for name in ("Bypass", "Handover")]
+        return True
+
+    with Prometheus(lab) as prometheus:
+        installation.serve()
+        wait_until(are_active, "every speaker reports both features as active", 45, 1, AssertionError)
+    assert bypassing_nodes(lab) == set()
+
+
 @pytest.mark.parametrize("nodes", [3, pytest.param(2, marks=[pytest.mark.ci, pytest.mark.lab(nodes=2)])])
 def test_both_modes_and_families_recover_without_the_api_server(lab, installation, nodes, record_property):
     services = serve_with_bfd(lab, installation)
     with faults.without_api_server(lab):
         assert_quick_recovery(lab, services.addresses, services.owner, record_property)
+
+
+@pytest.mark.parametrize("state", ["killed", "paused"])
+def test_connections_recover_while_kube_proxy_is_down(lab, installation, state, record_property):
+    """K3s runs kube-proxy in the process of its agent, which can be down together with the only server."""
+    services = serve_with_bfd(lab, installation)
+    with faults.without_kube_proxy(lab) if state == "killed" else faults.paused(lab.node_processes("kube-proxy")):
+        assert_quick_recovery(lab, services.addresses, services.owner, record_property)
+
+
+def test_connections_recover_if_kube_proxy_serves_metrics_only_on_the_address_of_the_node(lab, installation, record_property):
+    with faults.changed(
+        lambda text: lab.configure_kube_proxy("proxy-settings", text), "metricsBindAddress: NODE_ADDRESS:10249", ""
+    ):
+        installation.replace_speakers()
+        services = serve_with_bfd(lab, installation)
+        assert_quick_recovery(lab, services.addresses, services.owner, record_property)
+
+
+def test_connections_stay_in_their_zone_when_a_node_in_another_zone_fails(lab, installation):
+    def set_zones(zones):
+        for node in lab.nodes:
+            lab.api.patch("Node", node, metadata={"labels": {"topology.kubernetes.io/zone": zones.get(node)}})
+
+    def responding_pods():
+        return collections.Counter(map(responding_pod, addresses * 20))
+
+    with faults.changed(set_zones, {node: f"zone-of-{node}" for node in lab.nodes}, {}):
+        installation.serve()
+        addresses = installation.expose("zonal", "layer2", trafficDistribution="PreferClose")
+        owner = lab.wait_for_default_owner(addresses[0])
+        expected = {lab.pod_on(owner)["metadata"]["name"]: 40}
+        wait_until(lambda: responding_pods() == expected, "kube-proxy follows the hints", 30)
+        with faults.isolated(lab, lab.other_node(owner)):
+            wait_until(lambda: owner in bypassing_nodes(lab), "the owner bypasses the Pod for the Service without hints", 30)
+            assert responding_pods() == expected
 
 
 @pytest.mark.ci
@@ -150,8 +227,7 @@ def test_source_ranges_still_exclude_clients(lab, installation):
 
 def test_a_udp_flow_leaves_the_pod_of_a_failed_node(lab, installation):
     services = installation.serve()
-    ports = [{"port": 53, "protocol": "UDP", "targetPort": 8053}]
-    [address, _] = installation.expose("dns", "layer2", ports=ports)
+    [address, _] = installation.expose("dns", "layer2", ports=UDP_PORTS)
     owner = lab.default_owner(address)
     failing = lab.other_node(owner)
     [pod] = lab.api.list("Pod", labels="app=web", fields=f"spec.nodeName={failing}")
@@ -165,8 +241,43 @@ def test_a_udp_flow_leaves_the_pod_of_a_failed_node(lab, installation):
         stack.enter_context(repeating(lambda: [flow.sendto(b"x", (address, 53)) for flow in flows], 0.2))
         wait_until(lambda: pod["status"]["podIP"] in targets(), "a flow leads to the Pod")
         with faults.hidden_from_kubernetes(lab, failing), faults.isolated(lab, failing):
-            wait_until(lambda: len(now := targets()) == len(flows) and pod["status"]["podIP"] not in now, "all flows move", 20)
+            wait_until(lambda: len(now := targets()) == len(flows) and pod["status"]["podIP"] not in now, "all flows move", 15)
     lab.wait_for_default_owner(services.address)
+
+
+def test_established_udp_flows_keep_their_pod_while_its_node_is_away_for_six_seconds(lab, installation):
+    addresses, owner, away, _ = serve_udp(lab, installation)
+    with Flows(lab, addresses) as flows:
+        assert flows.nodes()[away]
+        with faults.isolated(lab, away):
+            start = time.monotonic()
+            wait_until(lambda: owner in bypassing_nodes(lab), "the owner bypasses the Pod", OUTAGE_SECONDS)
+            detection = time.monotonic()
+            assert all(map(replying_node, addresses * 15)), "new flows avoid the node"
+            time.sleep(max(start + 6 - time.monotonic(), 0))
+        time.sleep(max(detection + PATIENCE_SECONDS + 2 - time.monotonic(), 0))
+        flows.wait_for_replies()
+        assert flows.moves() == {}
+
+
+def test_established_udp_flows_leave_a_crashed_node_and_then_a_pod_that_turns_unready(lab, installation, record_property):
+    addresses, owner, failing, third = serve_udp(lab, installation)
+    with Flows(lab, addresses) as flows, faults.hidden_from_kubernetes(lab, failing):
+        assert flows.nodes()[failing] and flows.nodes()[third]
+        with faults.isolated(lab, failing):
+            seconds = seconds_until(lambda: failing not in flows.nodes(), "the flows leave the crashed node", 15)
+            record_property("note", f"the flows left the crashed node after {seconds:.1f} s")
+            speaker = lab.processes(owner, "speaker")
+            with faults.unready(lab, third):
+                # kube-proxy deletes the entries of the flows first, so the outdated bypass translates them again.
+                with faults.paused(speaker):
+                    time.sleep(1)
+                with contextlib.suppress(AssertionError):
+                    wait_until(lambda: third not in flows.nodes(), "the flows leave the unready Pod", 5)
+                time.sleep(1)
+                flows.wait_for_replies()
+                assert flows.nodes() == {owner: 40}
+                assert owner in bypassing_nodes(lab)
 
 
 @pytest.mark.extensions(failover={"serviceProbes": "Disabled"})

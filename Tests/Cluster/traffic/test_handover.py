@@ -3,6 +3,7 @@
 import contextlib
 import ipaddress
 import json
+import select
 import socket
 import statistics
 import time
@@ -10,9 +11,10 @@ import time
 import pytest
 
 from harness import faults
-from harness.commands import attempt, run
+from harness.api import new_object
+from harness.commands import attempt, network_namespace, run
 from harness.installation import WITHOUT_HANDOVER
-from harness.traffic import Requests, Streams, ip_keyword, ip_version, wait_until_serving
+from harness.traffic import Requests, Streams, connect, fetch, ip_keyword, ip_version, wait_until_serving
 from harness.waiting import seconds_until, wait_until
 
 pytestmark = pytest.mark.release
@@ -49,6 +51,51 @@ def seconds_until_reset(streams, count):
     start = time.monotonic()
     assert streams.broken(patience=30).total() == count
     return time.monotonic() - start
+
+
+@contextlib.contextmanager
+def idle_connections(addresses, count):
+    with contextlib.ExitStack() as stack:
+        yield [stack.enter_context(connect(address, 80, 30)) for address in addresses * count]
+
+
+def hanging(connections, seconds):
+    """Sends a request on each connection, and counts those that get neither a response nor a reset in time."""
+    deadline = time.monotonic() + seconds
+    waiting = set(connections)
+    for connection in connections:
+        connection.sendall(b"GET / HTTP/1.1\r\nHost: test\r\n\r\n")
+    while waiting and (ready := select.select(waiting, [], [], max(deadline - time.monotonic(), 0))[0]):
+        waiting -= set(ready)
+    return len(waiting)
+
+
+@contextlib.contextmanager
+def manual_service(lab, installation, name, **spec):
+    """Yields the addresses of a Service with the policy Local, and a function that replaces its endpoints.
+
+    The function takes ready Pods, and terminating Pods that still serve. Unlike in a rollout, the test decides when they change.
+    """
+    addresses = installation.expose(name, "layer2", "Local", selector=None, **spec)
+    labels = {"kubernetes.io/service-name": name}
+
+    def set_endpoints(ready, terminating=()):
+        for version in map(ip_version, addresses):
+            endpoints = [
+                {
+                    "addresses": [entry["ip"] for entry in pod["status"]["podIPs"] if ip_version(entry["ip"]) == version],
+                    "nodeName": pod["spec"]["nodeName"],
+                    "conditions": {"ready": pod in ready, "serving": True, "terminating": pod in terminating},
+                }
+                for pod in [*ready, *terminating]
+            ]
+            fields = {"addressType": f"IPv{version}", "endpoints": endpoints, "ports": [{"name": "http", "port": 8080}]}
+            lab.api.apply(new_object("discovery.k8s.io/v1", "EndpointSlice", f"{name}-{version}", labels=labels, **fields))
+
+    try:
+        yield addresses, set_endpoints
+    finally:
+        lab.api.delete("EndpointSlice", labels=f"kubernetes.io/service-name={name}")
 
 
 @contextlib.contextmanager
@@ -148,10 +195,32 @@ def test_connections_survive_a_speaker_that_stops_for_longer_than_its_rules_last
 
 def test_connections_do_not_wait_for_a_node_that_has_shut_down(lab, services):
     with Streams(services.layer2, 20) as streams, faults.powered_off(lab, services.owner):
-        # A node that disappears without notice keeps its place for 13 s.
+        # A node that disappears without notice keeps its place for more than 11 s.
         assert (seconds := seconds_until_reset(streams, 40)) < 8
         print(f"the connections were reset after {seconds:.1f} s")
     lab.wait_for_default_owner(services.address)
+
+
+def test_the_connections_of_a_crashed_owner_end_within_15_seconds(lab, services, record_property):
+    """Linux retransmits after about 13 and 27 s, so the other nodes must have stopped waiting before the first of these."""
+    with idle_connections(services.layer2, 20) as connections, faults.isolated(lab, services.owner):
+        start = time.monotonic()
+        assert hanging(connections, 35) == 0
+        seconds = time.monotonic() - start
+    record_property("note", f"the last connection ended after {seconds:.1f} s")
+    assert seconds < 15
+    lab.wait_for_default_owner(services.address)
+
+
+@IPTABLES
+def test_the_idle_connection_of_a_pod_does_not_hang_after_losing_its_conntrack_entry(lab, services):
+    """The node translates its Pods' connections itself, so no other node can have their entries."""
+    node = lab.other_node(services.owner)
+    with network_namespace(lab.pod_netns(node)), idle_connections(services.layer2, 20) as connections:
+        for address in services.layer2:
+            assert tracked_connections(lab, node, address) == 20
+            lab.on(node, f"conntrack --delete --family ipv{ip_version(address)} --orig-dst {address}")
+        assert hanging(connections, 5) == 0
 
 
 @with_fast_detection
@@ -252,3 +321,57 @@ def test_a_rolling_update_of_local_pods_loses_no_request(lab, installation, serv
     with Requests(layer2 + routed, rate=40, connect_timeout=30, timeout=10, duration=1) as requests:
         installation.replace_both_pods()
     assert requests.failures() == [], f"of {requests.count} requests"
+
+
+def test_a_gateway_that_learns_from_packets_finds_the_owner_after_an_update(lab, installation, services, record_property):
+    """The old node answers its connections after the owner's last announcement, and so takes the gateway's entry back."""
+
+    def is_learned(node):
+        return set(map(lab.cached_owner, addresses)) == {node}
+
+    with manual_service(lab, installation, "learned") as (addresses, set_endpoints):
+        old_node = lab.default_owner(addresses[0])
+        new_node = lab.other_node(old_node)
+        old, new = lab.pod_on(old_node), lab.pod_on(new_node)
+        set_endpoints([old, new])
+        wait_until_serving(addresses)
+        lab.wait_for_default_owner(addresses[0])
+        wait_until(lambda: is_covered("learned"), "handover covers the Service")
+        with faults.learning_gateway(addresses), Requests(addresses, 10) as requests:
+            with Streams(addresses, 2):
+                set_endpoints([new], terminating=[old])
+                wait_until(lambda: installation.announcing_node("learned") == new_node, "the addresses move", 30)
+                time.sleep(7)  # The announcements take 5 s.
+                wait_until(lambda: is_learned(old_node), "the old node has spoken last", 10)
+            set_endpoints([new])
+            time.sleep(6)
+            failures = requests.failures()
+            record_property("note", f"{len(failures)} of {requests.count} requests failed")
+            assert len(failures) <= 10
+            assert is_learned(new_node) and all(map(fetch, addresses))
+
+
+def test_an_address_returns_to_a_replaced_pod_only_after_kube_proxy_has_synced(lab, installation, services):
+    """The new Pod becomes ready just as the old one exits, so the node has an endpoint all the time."""
+    installation.deploy("successor")
+    with manual_service(lab, installation, "replaced", ipFamilyPolicy="SingleStack") as ([address], set_endpoints):
+        node = lab.default_owner(address)
+        other_node = lab.other_node(node)
+        old, new, other = lab.pod_on(node), lab.pod_on(node, "successor"), lab.pod_on(other_node)
+        set_endpoints([old, other])
+        wait_until_serving([address])
+        lab.wait_for_default_owner(address)
+        wait_until(lambda: is_covered("replaced"), "handover covers the Service")
+        set_endpoints([other], terminating=[old])
+        lab.seconds_until_move(address, node)
+        time.sleep(2)  # kube-proxy pauses for a second after each sync.
+        exited = f"ip daddr {old['status']['podIP']} tcp dport 8080 reject with tcp reset"
+        with faults.filtering(lab.netns(node), "forward", exited), Requests([address], 20) as requests:
+            # A speaker waits for kube-proxy for at most 2 s.
+            with faults.paused(lab.processes(node, "kube-proxy")):
+                set_endpoints([new, other])
+                time.sleep(0.8)
+                early_owner = lab.cached_owner(address)
+            wait_until(lambda: lab.cached_owner(address) == node, "the address returns", 30)
+            requests.wait_for_recovery(20)
+        assert (early_owner, requests.failures()) == (other_node, [])
