@@ -227,6 +227,7 @@ def test_in_ipvs_mode_the_tables_are_removed_and_addresses_still_move(guest):
 
 
 @release_only
+@pytest.mark.timeout(900)
 def test_in_ipvs_mode_no_connection_fails_once_a_failed_node_is_bypassed(guest):
     """The second endpoint is in the host network of node-2. Only connections after the failure matter, so it has no server."""
     [address] = guest.expose(PLAIN, 112, families=1)
