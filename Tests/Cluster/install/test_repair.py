@@ -105,6 +105,7 @@ def test_every_other_object_is_restored_without_help(lab, installation):
     assert_healthy_after_a_restart(installation, address)
 
 
+@pytest.mark.release
 def test_overwritten_objects_and_excluded_nodes_are_reported_with_a_fix_that_works(lab, installation, subtests):
     api = lab.api
     cli = installation.cli

@@ -26,6 +26,7 @@ def follow_tutorial(name, skipping=()):
     return run(shell, env={"SCRIPT": script})
 
 
+@pytest.mark.release
 def test_the_layer2_tutorial_and_then_the_bgp_tutorial_work(empty_lab):
     output = follow_tutorial("layer2")
     empty_lab.installed_manifest = operator_manifest()

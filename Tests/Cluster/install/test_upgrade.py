@@ -15,7 +15,7 @@ from harness.waiting import wait_until
 
 # This manifest runs the current binary, so it covers only the changes to the installed objects.
 OLDER_MANIFEST = pytest.param(
-    "gzip -dc Tests/Cluster/install/releases/a534f71d/manifest.yaml.gz", id="older-manifest", marks=pytest.mark.ci
+    "gzip -dc Tests/Cluster/install/releases/a534f71d/manifest.yaml.gz", id="older-manifest", marks=pytest.mark.release
 )
 OLDER_BINARY = pytest.param(
     [PREVIOUS_BINARY, "render", "install", "--image", "localhost/metallb:previous"],

@@ -20,18 +20,12 @@ from platforms.common import CONTROLLER, cached_mac, eventually, exchange, wait_
 from platforms.emulation import BOND, BRIDGE, CLUSTER, OVS, PLAIN, VLAN, VLAN_ON_BOND, VLAN_ON_BRIDGE, VRF, router
 
 pytestmark = [
+    pytest.mark.release,
     pytest.mark.needs("emulator"),
     pytest.mark.skipif(platform.machine() != "x86_64", reason="needs an amd64 machine"),
 ]
 
-TIERS = {"bookworm": pytest.mark.ci, "bullseye": pytest.mark.release, "trixie": pytest.mark.release}
-SUITES = [pytest.param(suite, marks=[tier, pytest.mark.needs(f"kernel:{suite}")]) for suite, tier in TIERS.items()]
-# For the tests that take minutes in the emulator.
-release_only = pytest.mark.parametrize(
-    "machine",
-    [pytest.param(suite, marks=[pytest.mark.release, pytest.mark.needs(f"kernel:{suite}")]) for suite in TIERS],
-    indirect=True,
-)
+SUITES = [pytest.param(suite, marks=pytest.mark.needs(f"kernel:{suite}")) for suite in ("bookworm", "bullseye", "trixie")]
 
 
 @pytest.fixture(scope="module", params=SUITES)
@@ -152,7 +146,6 @@ def test_addresses_leave_a_bridge_without_an_uplink(guest):
     check_failover(guest, "eth4", guest.expose(BRIDGE) + guest.expose(VLAN_ON_BRIDGE))
 
 
-@release_only
 def test_addresses_leave_open_vswitch_without_an_uplink(guest):
     start = f"""modprobe openvswitch; mkdir -p /run/openvswitch; ovsdb-tool create /run/openvswitch/conf.db
         ovsdb-server /run/openvswitch/conf.db --remote=punix:/run/openvswitch/db.sock --detach --pidfile
@@ -214,7 +207,6 @@ def test_connections_survive_a_handover_in_both_directions(guest):
         assert set(map(exchange, connections)) == {"x"}
 
 
-@release_only
 def test_in_ipvs_mode_the_tables_are_removed_and_addresses_still_move(guest):
     addresses = guest.expose(PLAIN) + guest.expose(VLAN_ON_BOND)
     eventually(lambda: tables(guest) == {"metallb", "metallb-handover"}, "the speaker has its tables")
@@ -226,7 +218,6 @@ def test_in_ipvs_mode_the_tables_are_removed_and_addresses_still_move(guest):
         check_failover(guest, "eth1", addresses[:2])
 
 
-@release_only
 @pytest.mark.timeout(900)
 def test_in_ipvs_mode_no_connection_fails_once_a_failed_node_is_bypassed(guest):
     """The second endpoint is in the host network of node-2. Only connections after the failure matter, so it has no server."""
@@ -252,7 +243,6 @@ def test_in_ipvs_mode_no_connection_fails_once_a_failed_node_is_bypassed(guest):
         eventually(lambda: "metallb-bypass" not in tables(guest), "the bypass ends")
 
 
-@release_only
 def test_components_work_without_ipv6(guest_without_ipv6):
     guest = guest_without_ipv6
     # The controller in this machine must assign the address.
