@@ -1,4 +1,4 @@
-"""Installs MetalLB in a cluster whose admission policy forbids the NET_ADMIN capability."""
+"""Installs MetalLB in a cluster whose admission policy forbids NET_ADMIN, or all of the speakers' optional capabilities."""
 
 import re
 
@@ -8,7 +8,7 @@ from harness import NAMESPACE
 from harness.api import condition
 from harness.commands import run
 from harness.installation import Installation
-from harness.traffic import Streams
+from harness.traffic import Streams, wait_until_serving
 from harness.waiting import wait_until
 
 pytestmark = [pytest.mark.release, pytest.mark.lab(nodes=2)]
@@ -22,17 +22,28 @@ spec:
     objectSelector: {matchLabels: {component: speaker}}
     resourceRules: [{apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}]
   validations:
-  - expression: "object.spec.containers.all(c, !('NET_ADMIN' in c.?securityContext.?capabilities.?add.orValue([])))"
+  - expression: "object.spec.containers.all(c, CONDITION)"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: {name: no-net-admin}
 spec: {policyName: no-net-admin, validationActions: [Deny]}
 """
+ADDED_CAPABILITIES = "c.?securityContext.?capabilities.?add.orValue([])"
+
+
+def apply_policy(request, is_allowed):
+    """`is_allowed` is a CEL expression about the container `c`."""
+    run("kubectl apply -f -", input=POLICY.replace("CONDITION", is_allowed))
+    request.addfinalizer(remove_policy)
 
 
 def remove_policy():
     run("kubectl delete --ignore-not-found -f -", input=POLICY)
+
+
+def capabilities(pod):
+    return pod["spec"]["containers"][0]["securityContext"]["capabilities"]["add"]
 
 
 @pytest.mark.timeout(900)
@@ -41,17 +52,13 @@ def test_speakers_serve_without_the_capability_and_get_it_once_it_is_allowed(lab
         return condition(lab.api.get("MetalLB", "metallb"), "PlatformSupported")["reason"]
 
     def have_capability():
-        return {
-            "NET_ADMIN" in pod["spec"]["containers"][0]["securityContext"]["capabilities"]["add"]
-            for pod in installation.speakers()
-        }
+        return {"NET_ADMIN" in capabilities(pod) for pod in installation.speakers()}
 
     def wait_for_handover(state):
         pattern = f"(?m)^handover +{state}"
         wait_until(lambda: re.search(pattern, installation.cli.attempt("explain web").stdout), f"handover is {state}", interval=2)
 
-    run("kubectl apply -f -", input=POLICY)
-    request.addfinalizer(remove_policy)
+    apply_policy(request, f"!('NET_ADMIN' in {ADDED_CAPABILITIES})")
     installation = Installation(lab)
     address = installation.serve_samples()
     assert have_capability() == {False} and platform_reason() == "NetAdminRejected"
@@ -67,3 +74,23 @@ def test_speakers_serve_without_the_capability_and_get_it_once_it_is_allowed(lab
         assert not streams.broken()
     assert platform_reason() != "NetAdminRejected"
     wait_for_handover("ok")
+
+
+def test_speakers_serve_with_only_the_capability_that_upstream_needs(lab, request):
+    apply_policy(request, f"{ADDED_CAPABILITIES}.all(name, name == 'NET_RAW')")
+    installation = Installation(lab)
+    services = installation.serve()
+    assert [capabilities(pod) for pod in installation.speakers()] == [["NET_RAW"]] * 2
+    platform = condition(lab.api.get("MetalLB", "metallb"), "PlatformSupported")
+    assert platform["message"].startswith("admission rejects NET_ADMIN and NET_BIND_SERVICE")
+    assert not lab.api.list("Event", NAMESPACE, fields="type=Warning,involvedObject.kind=MetalLB")
+    installation.cli.wait_until_working()
+    installation.cli.wait_until_working("routed")
+    # The lab routes addresses that are reserved for documentation.
+    assert {problem["reason"] for problem in installation.cli.report("status")["problems"]} == {"DocumentationAddress"}
+
+    # The speakers cannot listen on port 179, but they still connect to the router.
+    with lab.api.patched("BGPPeer", "router", extensions={"connectionMode": "ActiveAndPassive"}):
+        installation.cli.wait_for_problem("LikelyMistake", "allow the NET_BIND_SERVICE capability")
+        lab.wait_for_routes(services.routed)
+        wait_until_serving(services.addresses)
