@@ -88,6 +88,14 @@ import Testing
       ]
     ),
     (
+      "Rules on a node", "Each speaker exports one series for each feature that is enabled.",
+      [
+        gauge(
+          "node_rules_active", "feature", "reason",
+          note: "See the [features and reasons](node-rules.md#status).")
+      ]
+    ),
+    (
       "Connection handover",
       "Each speaker exports these metrics unless `connections` is `Reset`.",
       [
