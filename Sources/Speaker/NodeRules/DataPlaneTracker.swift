@@ -54,11 +54,15 @@ struct DataPlaneTracker: Sendable {
       return
     }
     current = latest
+    // A busy kube-proxy can miss the timeout for its configuration, and the bypass is inactive until then.
+    let awaitsMark =
+      masqueradeMark == nil && new.kubeProxyMode != nil && new.kubeProxyConfiguration == nil
     nextPollTime =
       switch polling {
       case .never: nil
-      case .occasionally: now + min(max(age, Self.startupTimeout), Self.restingPollInterval)
-      case .often: now + Self.pollInterval
+      case .occasionally where !awaitsMark:
+        now + min(max(age, Self.startupTimeout), Self.restingPollInterval)
+      case .occasionally, .often: now + Self.pollInterval
       }
   }
 }

@@ -116,7 +116,7 @@ extension InactiveReason: CustomStringConvertible {
     case .noGossip: "gossip (memberlist) is disabled"
     case .upstreamSpeakers: "upstream MetalLB speakers are running"
     case .noKernelProbes:
-      "the speakers do not probe the kernels of silent nodes: remove 'detection: GossipOnly' from the MetalLB resource"
+      "the speakers do not probe the kernels of silent nodes, because of 'detection: GossipOnly' or --ml-wan-config"
     }
   }
 }

@@ -99,6 +99,17 @@ import Testing
     #expect(node.warnings.map { $0.contains("NET_ADMIN") } == [true])
   }
 
+  @Test func `A configuration that kube-proxy has not served is requested again soon`() {
+    var node = Harness([.bypass])
+    let page = exchange(&node.proxyConfiguration, with: nil)
+    node.start()
+    node.run(seconds: 1000)
+    #expect(node.statuses[.bypass] == .inactive(.unknownMasqueradeMark))
+    node.proxyConfiguration = page
+    node.run(seconds: 10)
+    #expect(node.statuses[.bypass] == .active)
+  }
+
   @Test func `The bypass outlives kube-proxy, but not its mark`() {
     var node = Harness()
     node.start()

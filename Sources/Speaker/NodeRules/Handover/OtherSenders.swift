@@ -14,7 +14,7 @@ struct OtherSenders: Sendable {
 
   /// The addresses that each responding peer holds.
   private var held: [String: AddressBitmap] = [:]
-  /// The peers that no longer hold an address. Each may have received a connection before the gateway learned better.
+  /// The peers that no longer hold an address. The gateway may still send it to one of them.
   private var former: [IPAddress: Set<String>] = [:]
   private var owned: Set<IPAddress> = []
   /// For each owned address of a `Local` Service, the nodes with a Pod that still serves.
@@ -32,7 +32,8 @@ struct OtherSenders: Sendable {
   {
     let before = exchange(&owned, with: addresses)
     let old = exchange(&held, with: peers.all.filter { !$0.value.isSilent }.mapValues(\.addresses))
-    var affected = recordReleases(since: old)
+    recordReleases(since: old)
+    var affected: Set<IPAddress> = []
     for case let previous? in pass.changes.values {
       for address in previous.addresses { servingNodes[address] = nil }
     }
@@ -54,16 +55,13 @@ struct OtherSenders: Sendable {
     return affected.filter { addresses.contains($0) && before.contains($0) }
   }
 
-  /// Returns the addresses that a peer has released, because its connections have ended or because it has gone silent.
-  private mutating func recordReleases(since old: [String: AddressBitmap]) -> Set<IPAddress> {
-    var released: Set<IPAddress> = []
+  /// Records the peers that have released an address, because their connections have ended or they have gone silent.
+  private mutating func recordReleases(since old: [String: AddressBitmap]) {
     for (node, bitmap) in old where held[node].map(bitmap.isSubset) != true {
       for address in owned where bitmap.contains(address) && held[node]?.contains(address) != true {
-        released.insert(address)
         former[address, default: []].insert(node)
       }
     }
-    return released
   }
 
   /// Returns the addresses that a former sender can no longer serve.
