@@ -71,9 +71,10 @@ VLAN_ON_BOND = Segment(20, "bond0.20", parent=BOND)
 VLAN_ON_BRIDGE = Segment(30, "br0.30", has_node_2=True, parent=BRIDGE)
 
 
-def speaker(number):
-    # With the WAN timing, gossip tolerates the long stalls of an emulated machine.
-    return f"env {FEATURES} {speaker_command(f'node-{number}', CLUSTER.addresses(10 + number)[0])} --ml-wan-config"
+def speaker(number, has_wan_timing=True):
+    """With the WAN timing, gossip tolerates the long stalls of an emulated machine, but the bypass is inactive."""
+    command = f"env {FEATURES} {speaker_command(f'node-{number}', CLUSTER.addresses(10 + number)[0])}"
+    return f"{command} --ml-wan-config" if has_wan_timing else command
 
 
 def kube_proxy(number, mode):
@@ -103,8 +104,9 @@ def router(plane, segment, is_passive=False, **peer):
 class Guest:
     """The emulated machine, and the cluster around it. It runs shell commands that it receives over TCP."""
 
-    def __init__(self, plane, suite):
+    def __init__(self, plane, suite, has_wan_timing=True):
         self.plane = plane
+        self.has_wan_timing = has_wan_timing
         self.suite = suite
         self.qemu = None
         self.controller = None
@@ -120,7 +122,7 @@ class Guest:
             plane.create_node(name, *CLUSTER.addresses(host))
             plane.create_pod(name, name, CLUSTER.addresses(host)[0])
         plane.start("kube-proxy-2", kube_proxy(2, "nftables").split(), host="node-2")
-        plane.start("speaker-2", speaker(2).split(), host="node-2")
+        plane.start("speaker-2", speaker(2, has_wan_timing).split(), host="node-2")
 
     def _create_networks(self):
         network = self.plane.network
@@ -164,7 +166,7 @@ class Guest:
         access = open_tap(f"access{vlan.number}", vlan.switch)
         self.plane.enter_context(repeating(forward, 0))
 
-    def boot(self, has_ipv6=True):
+    def boot(self, has_ipv6=True, uses_ipvs=False):
         """Starts the machine with kube-proxy, a speaker and the Pod. With IPv6, also starts a controller outside of it."""
         self.power_off()
         options = "-monitor unix:monitor,server,nowait"
@@ -196,9 +198,11 @@ class Guest:
             self.run(segment.bring_up(has_ipv6))
         self.start("httpd", "ip netns exec pod busybox httpd -f -p 80 -h /run/www")
         self.start("echo", "ip netns exec pod busybox nc -ll -p 7 -e /bin/cat")
+        if uses_ipvs:
+            self.run("modprobe -a ip_vs ip_vs_rr dummy")
         # The nftables mode needs Linux 5.13.
-        self.start("kube-proxy", kube_proxy(1, "iptables" if self.suite == "bullseye" else "nftables"))
-        self.start("speaker", speaker(1))
+        self.start("kube-proxy", kube_proxy(1, "ipvs" if uses_ipvs else "iptables" if self.suite == "bullseye" else "nftables"))
+        self.start("speaker", speaker(1, self.has_wan_timing))
         self.is_ready = True
 
     def power_off(self):

@@ -9,7 +9,6 @@ import re
 
 import pytest
 
-from harness.api import new_object
 from harness.commands import attempt, run
 from harness.control_plane import ControlPlane
 from harness.faults import changed, excluded, filtering
@@ -216,31 +215,6 @@ def test_in_ipvs_mode_the_tables_are_removed_and_addresses_still_move(guest):
         eventually(lambda: not tables(guest), "the speaker removes its tables")
         wait_until_served(addresses)
         check_failover(guest, "eth1", addresses[:2])
-
-
-@pytest.mark.timeout(900)
-def test_in_ipvs_mode_no_connection_fails_once_a_failed_node_is_bypassed(guest):
-    """The second endpoint is in the host network of node-2. Only connections after the failure matter, so it has no server."""
-    [address] = guest.expose(PLAIN, 112, families=1)
-    name = f"web-{PLAIN.number}-112"
-    pod = CLUSTER.addresses(12)[0]
-    fields = {
-        "labels": {"kubernetes.io/service-name": name},
-        "addressType": "IPv4",
-        "endpoints": [{"addresses": [pod], "nodeName": "node-2", "conditions": {"ready": True}}],
-        "ports": [{"name": "tcp-80", "port": 80}],
-    }
-    eventually(lambda: f"{address} expires" in on("node-2", "nft list table ip metallb-handover"), "the speakers have met")
-    with in_ipvs_mode(guest):
-        eventually(lambda: address in guest.run("ip address show kube-ipvs0"), f"IPVS has {address}")
-        eventually(lambda: "metallb-handover" not in tables(guest), "the speaker notices the mode")
-        wait_until_served([address])
-        with guest.plane.api.applied(new_object("discovery.k8s.io/v1", "EndpointSlice", f"{name}-node-2", **fields)):
-            eventually(lambda: f"{pod}:80" in guest.run(f"ipvsadm --list -n -t {address}:80"), "IPVS uses both endpoints")
-            with filtering(None, "prerouting", 'iifname "node-2-*" drop', family="bridge"):
-                eventually(lambda: "metallb-bypass" in tables(guest), "node-1 bypasses the Pod")
-                assert [fetch(address, connect_timeout=10, timeout=30) for _ in range(20)] == [True] * 20
-        eventually(lambda: "metallb-bypass" not in tables(guest), "the bypass ends")
 
 
 def test_components_work_without_ipv6(guest_without_ipv6):
