@@ -42,16 +42,21 @@ extension ConfigurationReconciler {
     let (layer2, bgp, valid) = (
       configurationCheck.layer2, configurationCheck.bgp, assessment.configuration
     )
+    let ruleWarnings = configurationCheck.nodeRules.warnings
     let warnings =
       informers.node(named: options.nodeName).map { node -> [ConfigurationWarning] in
         let labels = node.metadata.labels
         let returnPaths =
-          options.hasReturnPaths ? [] : valid.disabledReturnPathWarnings(nodeLabels: labels)
+          options.hasReturnPaths
+          ? ruleWarnings.filter { $0.reason == .noReturnPath }
+          : valid.disabledReturnPathWarnings(nodeLabels: labels)
         return layer2.warnings(about: valid, labels: labels)
           + (bgp?.warnings(about: valid, labels: labels) ?? []) + returnPaths
       } ?? []
     let problems = bgp?.backend.configurationProblems ?? []
-    assessment.warnings = warnings + configurationCheck.nodeRules.warnings + unreadableInputWarnings
+    // The other warnings about the rules are logged with the status of their feature.
+    assessment.warnings =
+      warnings + ruleWarnings.filter { $0.reason != .noReturnPath } + unreadableInputWarnings
     assessment.problems += problems
     configurationCheck.stateWriter.report(assessment)
     for problem in problems where !configurationCheck.reportedProblems.contains(problem) {
