@@ -25,14 +25,29 @@ package struct BackendSlice: Hashable, Sendable {
     var isReady: Bool
   }
 
-  let ports: [NamedPort]
+  /// Few slices have topology hints, so the others take no space for them.
+  private enum Routing: Hashable {
+    case plain([NamedPort])
+    indirect case hinted([NamedPort], [IPAddress: EndpointSlice.Hints])
+  }
+
   var endpoints: [Endpoint] = []
+  private let routing: Routing
+
+  var ports: [NamedPort] {
+    switch routing {
+    case .plain(let ports), .hinted(let ports, _): ports
+    }
+  }
+
   /// The topology hints of the endpoints that have any.
-  private(set) var hints: [IPAddress: EndpointSlice.Hints] = [:]
+  var hints: [IPAddress: EndpointSlice.Hints] {
+    if case .hinted(_, let hints) = routing { hints } else { [:] }
+  }
 
   /// - Parameter ports: The slice's `namedPorts`. Many slices can share this array.
   package init(_ slice: EndpointSlice, ports: [NamedPort]) {
-    self.ports = ports
+    var hints: [IPAddress: EndpointSlice.Hints] = [:]
     endpoints.reserveCapacity(slice.endpoints?.count ?? 0)
     for endpoint in slice.endpoints ?? [] {
       let conditions = endpoint.conditions
@@ -44,6 +59,7 @@ package struct BackendSlice: Hashable, Sendable {
       endpoints.append(Endpoint(address: address, node: endpoint.nodeName, isReady: isReady))
       hints[address] = endpoint.hints
     }
+    routing = hints.isEmpty ? .plain(ports) : .hinted(ports, hints)
   }
 }
 
