@@ -247,7 +247,9 @@ class Installation:
         self.api.apply({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec})
         run(f"kubectl rollout status deployment/{name} --timeout=3m")
 
-    def create_service(self, name: str, pool: str | None = None, policy: str = "Cluster", app: str = "web", **spec: Any) -> None:
+    def create_service(
+        self, name: str, pool: str | None = None, policy: str | None = "Cluster", app: str = "web", **spec: Any
+    ) -> None:
         """Creates a load balancer for the Deployment `app`. `spec` overrides fields of the Service."""
         defaults = {
             "type": "LoadBalancer",

@@ -6,6 +6,8 @@ import contextlib
 import errno
 import fcntl
 import itertools
+import math
+import re
 import resource
 import socket
 import struct
@@ -75,6 +77,13 @@ def connects(address: str) -> bool:
     with contextlib.suppress(OSError), connect(address, 80, 0.9):
         return True
     return False
+
+
+def responding_pod(address: str) -> str | None:
+    with contextlib.suppress(OSError), connect(address, 80, 5) as connection:
+        connection.sendall(b"GET / HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n")
+        return re.search(r"pod ([\w-]+)", connection.makefile().read())[1]
+    return None
 
 
 def wait_until_serving(addresses: Collection[str], timeout: float = 120) -> None:
@@ -217,3 +226,19 @@ class Requests(contextlib.ExitStack):
             return len(recent) == successes and all(result.result() for _, _, result in recent)
 
         wait_until(has_recovered, "requests succeed again")
+
+
+def last_failures(addresses: Collection[str], send: Callable[..., object] = connects) -> dict[str, float]:
+    """Opens connections until all addresses work again. Returns when the last failed one to each has started, in seconds from now.
+
+    The result is 0 if none has failed, and infinite if the failures last for two minutes.
+    """
+    begin = time.monotonic()
+    with Requests(addresses, 10 * len(addresses), send) as requests:
+        try:
+            requests.wait_for_recovery(60 * len(addresses))
+            end = math.inf
+        except AssertionError:
+            end = time.monotonic() - begin - 10
+    last = dict.fromkeys(addresses, 0.0) | {address: start for start, address in requests.failures()}
+    return {address: start if start < end else math.inf for address, start in last.items()}

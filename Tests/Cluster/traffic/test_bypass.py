@@ -14,7 +14,7 @@ from harness.api import metallb_object
 from harness.commands import run
 from harness.flows import UDP_PORTS, Flows, replying_node
 from harness.prometheus import Prometheus
-from harness.traffic import Requests, connect, connects, repeating, wait_until_serving
+from harness.traffic import Requests, connects, repeating, responding_pod, wait_until_serving
 from harness.waiting import seconds_until, wait_until
 
 pytestmark = pytest.mark.release
@@ -61,12 +61,6 @@ def serve_udp(lab, installation):
     owner = lab.default_owner(addresses[0])
     wait_until(lambda: lab.responders(addresses[0]) == {owner}, "the address is announced")
     return addresses, owner, *(node for node in lab.nodes if node != owner)
-
-
-def responding_pod(address):
-    with contextlib.suppress(OSError), connect(address, 80, 5) as connection:
-        connection.sendall(b"GET / HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n")
-        return re.search(r"pod ([\w-]+)", connection.makefile().read())[1]
 
 
 def test_the_speakers_report_the_bypass_and_handover_as_active_before_any_failure(lab, installation):

@@ -13,6 +13,7 @@ import pytest
 
 from harness import faults
 from harness.commands import network_namespace
+from harness.data_planes import MOVED_METRICS_ADDRESS
 from harness.lab import ROUTED
 from harness.traffic import repeating, wait_until_serving
 from harness.waiting import wait_until
@@ -24,11 +25,10 @@ PROXY_MODES = [
     pytest.param("default", marks=[pytest.mark.smoke, pytest.mark.lab(nodes=2)]),
     pytest.param("iptables", marks=pytest.mark.lab(arguments=("--proxy", "iptables"))),
 ]
-MOVED_PORT = "127.0.0.1:20249"
 SETTINGS = {
     "default": "",
-    "oversized": f"metricsBindAddress: {MOVED_PORT}",
-    "closed": f"metricsBindAddress: {MOVED_PORT}",
+    "oversized": f"metricsBindAddress: {MOVED_METRICS_ADDRESS}",
+    "closed": f"metricsBindAddress: {MOVED_METRICS_ADDRESS}",
     "long-pause": "nftables: {minSyncPeriod: 10s}",
 }
 
@@ -100,7 +100,7 @@ class OversizedMetrics(http.server.BaseHTTPRequestHandler):
     """Serves kube-proxy's pages as a K3s server does, which spends 0.3 s on adding the API server's 4.5 MB of metrics."""
 
     def do_GET(self):
-        with urllib.request.urlopen(f"http://{MOVED_PORT}{self.path}") as response:
+        with urllib.request.urlopen(f"http://{MOVED_METRICS_ADDRESS}{self.path}") as response:
             body = response.read()
         if self.path == "/metrics":
             self.server.metrics_requests += 1
