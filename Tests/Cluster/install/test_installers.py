@@ -9,6 +9,7 @@ import pytest
 from harness import ADDRESS_RECORD, NAMESPACE, ROOT, guide, installers
 from harness.api import API_ERRORS, LOAD_BALANCER_SPEC, metallb_object, new_object
 from harness.commands import attempt, run
+from harness.data_planes import check_automatic_form
 from harness.installation import operator_manifest
 from harness.installers import CHART, OPERATOR, Helm, Manifest, environment, objects, pod_spec, run_jobs
 from harness.waiting import wait_until
@@ -146,6 +147,13 @@ def test_installer_applies_metallb_again_without_a_conflict_or_a_change(control_
     installer.uninstall()
     installer.install(*["--skip-crds"] * len(successors))
     assert conversion_webhook(api)["service"]["namespace"] == namespace
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("name", ["helm4", "manifest", "openshift-manifest"])
+def test_the_installed_operator_can_switch_the_automatic_marking_of_pods(control_plane, api, installer_named, name):
+    installer_named(name).install()
+    check_automatic_form(control_plane)
 
 
 def test_status_compares_a_renamed_installation_by_its_own_names(api, tmp_path):

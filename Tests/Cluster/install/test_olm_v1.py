@@ -9,6 +9,7 @@ from kubernetes.dynamic.exceptions import ConflictError
 
 from harness import NAMESPACE, ROOT
 from harness.api import API, API_ERRORS, new_object, owned_by
+from harness.data_planes import check_automatic_form
 from harness.releases import VERSION
 from harness.waiting import wait_until
 
@@ -104,3 +105,14 @@ def test_the_installer_account_can_manage_both_bundles(control_plane):
     # Like Helm, create roles before their bindings.
     ordered = sorted(items.values(), key=lambda item: item["kind"].endswith("Binding"))
     manage(installer, [item | {"metadata": item["metadata"] | owner} for item in ordered])
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("bundle", ["bundle", "bundle/openshift"])
+def test_the_operator_of_a_bundle_can_switch_the_automatic_marking_of_pods(control_plane, bundle):
+    control_plane.install_crds()
+    control_plane.api.apply(*read("samples/olm/01-namespace.yaml"))
+    for item in render(bundle):
+        if "Role" in item["kind"] or item["kind"] == "ServiceAccount":
+            control_plane.api.apply(item | {"metadata": item["metadata"] | {"namespace": NAMESPACE}})
+    check_automatic_form(control_plane)

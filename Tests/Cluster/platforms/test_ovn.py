@@ -14,6 +14,7 @@ import pytest
 
 from harness import NAMESPACE
 from harness.commands import run
+from harness.data_planes import OVN_LOCAL, OVN_SHARED, publish_gateway_mode, wait_for_data_plane
 from harness.faults import changed, excluded, filtering
 from harness.network import on
 from harness.traffic import connect
@@ -92,8 +93,7 @@ class Node:
             self.model("service", f"{address}:80 {POD}:8080")
 
     def publish_gateway_mode(self, mode):
-        value = json.dumps({"default": {"mode": mode, "interface-id": f"br-ex_{self.name}", "mac-address": self.mac_address}})
-        self.plane.api.patch("Node", self.name, metadata={"annotations": {"k8s.ovn.org/l3-gateway-config": value}})
+        publish_gateway_mode(self.plane.api, self.name, mode, **{"mac-address": self.mac_address})
 
     def start_speaker(self):
         command = f"env {self.features} {common.speaker_command(self.name, self.address)}"
@@ -191,6 +191,10 @@ def test_explain_always_finds_the_service_healthy():
         run("metallb explain default/web")
 
 
+def test_the_speakers_report_the_data_plane(control_plane):
+    wait_for_data_plane(control_plane.api, OVN_SHARED)
+
+
 def test_status_accepts_forwarding_on_single_interfaces(nodes):
     wait_for_statuses()
     assert {on(node.name, "sysctl -n net.ipv4.ip_forward") for node in nodes} == {"0\n"}
@@ -264,6 +268,7 @@ def test_handover_and_return_path_on_br_ex_need_local_gateway_mode(control_plane
         assert not any("metallb-handover" in on(node.name, "nft list tables") for node in nodes)
         cleanup.enter_context(changed(set_gateway_mode, "local", "shared"))
         eventually(lambda: not asks_for_local_mode(api), "the warnings are gone")
+        wait_for_data_plane(api, OVN_LOCAL)
         rule = f"dup to {nodes[0].address}"
         for node in nodes[1:]:
             eventually(lambda: rule in on(node.name, "nft list table ip metallb-handover"), f"{node.name} forwards packets")
