@@ -1,10 +1,13 @@
 """The status objects of a node remain after it has failed. All commands must agree on whether it still announces."""
 
+import re
+
 import pytest
 
 from harness import faults
 from harness.api import condition
-from harness.oracle import eventually
+from harness.installation import WITHOUT_HANDOVER
+from harness.oracle import eventually, findings
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.release
@@ -52,3 +55,36 @@ def test_status_names_a_crashed_node_before_kubernetes_notices(lab, installation
 
     with faults.hidden_from_kubernetes(lab, node), faults.isolated(lab, node):
         eventually(check, "status names only the failed node")
+
+
+@pytest.mark.parametrize(
+    "is_avoided", [True, pytest.param(False, marks=pytest.mark.extensions(**WITHOUT_HANDOVER))], ids=["bypass", "Reset"]
+)
+def test_explain_blames_only_the_crashed_node(lab, installation, is_avoided):
+    """With the default hold time, the router keeps its route through the node for at least a minute."""
+    services = installation.serve(bgp_policy="Cluster", holdTime=None)
+    node, cli = services.owner, installation.cli
+
+    def check(service, *names):
+        report = cli.report(f"explain {service}")
+        failed = {check["check"]: check["message"] for check in report["checks"] if check.get("reason") == "NodeFailed"}
+        assert set(names) <= failed.keys()
+        assert all(node in failed[name] for name in names)
+        assert not re.search("Pod network|firewall|import", str(findings(report)))
+        return failed["endpoints"]
+
+    for service in "web", "routed":
+        [forecast] = [check for check in cli.report(f"explain {service}")["checks"] if check["check"] == "failover"]
+        assert forecast["state"] in ("ok", "skipped")
+        cli.wait_until_working(service)
+
+    with faults.hidden_from_kubernetes(lab, node), faults.isolated(lab, node):
+        lab.seconds_until_move(services.address, node)
+        eventually(lambda: check("web", "endpoints"), "explain reports the failed node")
+        # The probes reach a random Pod.
+        for _ in range(3):
+            check("routed", "endpoints", "router")
+            assert ("avoid" in check("web", "endpoints")) == is_avoided
+        assert lab.next_hops(services.routed[0]) == len(lab.nodes)
+        assert "downtime" not in cli.attempt("explain web").stdout
+        assert "downtime" not in cli.wait_for("explain web --history", "UNANNOUNCED").lower()

@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import functools
 import ipaddress
 import logging
 import re
@@ -19,6 +20,8 @@ from harness.waiting import wait_until
 # The number of streams to each Service. A few are enough where all take the same path. `ipv6` and `second` use layer 2 and
 # the Local policy, and `second` is on a network that gossip does not use.
 STREAMS = {"layer2-cluster": 18, "layer2-local": 4, "bgp-cluster": 18, "bgp-local": 18, "ipv6": 4, "second": 4}
+# The settings of Cluster that stand for the packet filters of a site.
+FILTERS = ["anti_spoofing", "strict_rp_filter", "firewalld", "forward_drop"]
 SECOND_SUBNET = "198.18.0.0/24"
 SECOND_FAULT_DELAY = 7
 # The seconds in which an idle machine restarts Kubernetes and the containers of a node.
@@ -386,3 +389,7 @@ class Cluster:
                 stack.callback(api.delete, "Service", name)
                 wait_until(lambda: connects(address), f"{name} is reachable")
             yield
+
+
+# The argument of `Lab.share` for each implementation.
+CLUSTERS = {name: functools.partial(Cluster, implementation=name) for name in ("ours", "upstream")}

@@ -4,7 +4,6 @@ With METALLB_UPDATE_GOLDEN=1, each test first rewrites its row in the table of t
 """
 
 import fcntl
-import functools
 import itertools
 import os
 import pathlib
@@ -12,12 +11,11 @@ import statistics
 
 import pytest
 
-from traffic.events import STREAMS, Cluster, Event, Loss
+from traffic.events import CLUSTERS, FILTERS, STREAMS, Event, Loss
 
 DIRECTORY = pathlib.Path(__file__).parent
 TABLES = {"ours": DIRECTORY / "our_losses.tsv", "upstream": DIRECTORY / "upstream_losses.tsv"}
 IS_RECORDING = os.environ.get("METALLB_UPDATE_GOLDEN") == "1"
-CLUSTERS = {name: functools.partial(Cluster, implementation=name) for name in TABLES}
 
 REGRESSIONS = {
     Event(3, "carrier", "all", 4): "switch_restarts",
@@ -40,7 +38,6 @@ POSTPONED = {
 }
 # A busy machine prolongs a fault, which breaks no stream in these events. Their outages get a more generous limit.
 IN_CI = {"ports_return_one_by_one", "another_node_gains_an_address"}
-FILTERS = ["anti_spoofing", "strict_rp_filter", "firewalld", "forward_drop"]
 # Each line stands for all combinations of its node counts, faults, scopes and durations. The durations surround the tolerated
 # outage (3 to 3.5 s), memberlist's timeout (about 6 s), BGP's restart time (15 s) and the wait for a speaker (30 s).
 MATRIX = [
