@@ -8,7 +8,7 @@ import time
 import pytest
 
 from harness import NAMESPACE, faults
-from harness.api import condition
+from harness.api import API_ERRORS, condition, ingress_addresses
 from harness.commands import Background, run
 from harness.installation import WITHOUT_HANDOVER
 from harness.traffic import Requests, Streams, wait_until_serving
@@ -138,6 +138,36 @@ def test_the_pods_are_marked_soon_after_any_node_crashes(lab, installation):
         lab.wait_for_routes(services.routed)
         lab.wait_for_default_owner(services.address)
         installation.wait_until_available()
+
+
+def test_addresses_are_assigned_and_edits_accepted_soon_after_the_node_of_our_deployments_crashes(
+    lab, installation, record_property
+):
+    api = lab.api
+    node, *others = lab.nodes
+    installation.create_layer2_pool()
+    with contextlib.ExitStack() as stack:
+        for other in others:
+            stack.enter_context(faults.unschedulable(other))
+        run(f"kubectl -n {NAMESPACE} delete pods --selector component!=speaker")
+        run(f"kubectl -n {NAMESPACE} rollout status deployment --timeout=3m")
+    assert {pod["spec"]["nodeName"] for pod in api.list("Pod", NAMESPACE, "component!=speaker")} == {node}
+    installation.expose("before")
+
+    def is_edit_accepted():
+        with contextlib.suppress(*API_ERRORS):
+            return api.patch("IPAddressPool", "layer2", spec={"avoidBuggyIPs": True})
+
+    with faults.isolated(lab, node):
+        start = time.monotonic()
+        installation.create_service("after")
+        assert not is_edit_accepted()
+        # With Kubernetes' default toleration, both take more than five minutes.
+        wait_until(lambda: ingress_addresses(api.get("Service", "after")), "the Service has an address")
+        wait_until(is_edit_accepted, "the edit is accepted")
+        seconds = time.monotonic() - start
+    record_property("note", f"both worked again after {seconds:.0f} s")
+    assert seconds < 90
 
 
 @pytest.mark.upstream
