@@ -19,9 +19,10 @@ from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock
 from harness import BINARIES, NAMESPACE, ROOT, UPSTREAM, faults, reports
 from harness.api import condition, metallb_object, new_object
 from harness.commands import run
+from harness.data_planes import CILIUM, OVN_SHARED, imitating, marking_objects, wait_for_controllers, wait_for_data_plane
 from harness.installation import Installation
 from harness.lab import Lab, LabOptions
-from harness.traffic import Requests, Streams, wait_until_serving
+from harness.traffic import Requests, Streams, fetch, last_failures, wait_until_serving
 from harness.waiting import wait_until
 
 Rows = Iterator[tuple[str, float]]
@@ -54,15 +55,15 @@ def idle_periods(lab: Lab) -> Rows:
         yield "A speaker is idle for 30 seconds: CPU time (ms)", 1000 * (sum(map(cpu_clock, speakers)) - before) / len(speakers)
 
 
-def deploy_traefik(installation: Installation) -> None:
-    """Runs two Pods of Traefik with HTTP/3 on port 8443, and an Ingress for the Service `web`."""
+def deploy_traefik(installation: Installation, replicas: int = 2) -> None:
+    """Runs Pods of Traefik with HTTP/3 on port 8443, and an Ingress for the Service `web`."""
     run("""kubectl create clusterrolebinding traefik --clusterrole=cluster-admin --serviceaccount=default:default
         kubectl create ingress web --rule='/*=web:80'""")
     files = {"traefik": (ROOT / ".build/programs/bin/traefik").resolve(), "lib": "/lib", "lib64": "/lib64"}
     entry_points = ["web.address=:8080", "quic.address=:8443", "quic.http3=true", "quic.http.tls=true"]
     installation.deploy(
         "rolling",
-        2,
+        replicas,
         volumes=[{"name": name, "hostPath": {"path": str(path)}} for name, path in files.items()],
         volumeMounts=[{"name": name, "mountPath": f"/{name}", "readOnly": True} for name in files],
         command=["/traefik"],
@@ -105,18 +106,21 @@ def rolling_updates(installation: Installation) -> Rows:
             installation.replace_both_pods()
         for row, requests in clients.items():
             yield row, 100 * len(requests.failures()) / requests.count
-    run("kubectl delete deployment rolling")
+    run("kubectl delete deployment/rolling ingress/web clusterrolebinding/traefik")
 
 
-def wait_until_healthy(lab: Lab, address: str) -> str:
-    """Returns the owner of the address."""
-
+def wait_until_ready(lab: Lab, address: str) -> None:
     def are_pods_ready() -> bool:
         return all(condition(pod, "Ready").get("status") == "True" for pod in lab.api.list("Pod", ""))
 
     wait_until(are_pods_ready, "all Pods are ready", interval=1)
     wait_until_serving([address])
     time.sleep(10)
+
+
+def wait_until_healthy(lab: Lab, address: str) -> str:
+    """Returns the owner of the address."""
+    wait_until_ready(lab, address)
     return lab.wait_for_default_owner(address)
 
 
@@ -198,17 +202,96 @@ def large_bypasses(installation: Installation) -> Rows:
             assert lab.on(other, "nft list map inet metallb-bypass frontends4").count("goto") >= BYPASSED_SERVICES
 
 
+def wait_out_flapping(lab: Lab) -> None:
+    """The controller marks no Pod of a node that fails again within a minute of its return."""
+    if marking_objects(lab.api):
+        time.sleep(60)
+
+
+def crash_cost(lab: Lab, title: str, address: str, node: str | None = None) -> Rows:
+    """Crashes a node, by default the owner of the address."""
+    for _ in range(options.rounds):
+        wait_out_flapping(lab)
+        wait_until_ready(lab, address)
+        with faults.isolated(lab, node or lab.wait_for_default_owner(address)):
+            yield f"Last failed connection after a crash: {title} (s)", last_failures([address], fetch_quickly)[address]
+
+
+def fetch_quickly(address: str) -> bool:
+    """A proxy accepts the connection even if its backend is unreachable, so the response needs a deadline too."""
+    return fetch(address, timeout=0.9)
+
+
+def pauses(lab: Lab, title: str, address: str) -> Rows:
+    for _ in range(options.rounds):
+        wait_out_flapping(lab)
+        node = wait_until_healthy(lab, address)
+        with Requests([address]) as requests:
+            with faults.paused(lab.processes(node)):
+                faults.isolate_for(lab, node, 6)
+            wait_until_healthy(lab, address)
+        yield f"The owner pauses for 6 s, {title}: failed connections, at 20 per second", len(requests.failures())
+
+
+def ingress_crashes(installation: Installation) -> Rows:
+    """The node that crashes has a backend, but not the Pod of Traefik, which owns the address."""
+    lab = installation.lab
+    deploy_traefik(installation, 1)
+    [address, _] = installation.expose("ingress", "layer2", "Local", app="rolling")
+    [pod] = lab.api.list("Pod", labels="app=rolling")
+    node = lab.other_node(pod["spec"]["nodeName"])
+    yield from crash_cost(lab, "through Traefik", address, node)
+    if installation.implementation == "ours":
+        installation.set_extensions(failover={"failedNodePods": "MarkNotReady"})
+        wait_for_controllers(lab.api, "MarkNotReady")
+        yield from crash_cost(lab, "through Traefik, with MarkNotReady", address, node)
+        installation.set_extensions(failover=None)
+        wait_for_controllers(lab.api, None)
+    run("kubectl delete service/ingress deployment/rolling ingress/web clusterrolebinding/traefik")
+
+
+def crash_costs(installation: Installation) -> Rows:
+    """Measures the table of the README. The Services have the policy Cluster, except for that of Traefik."""
+    lab = installation.lab
+    services = installation.serve(bgp_policy="Cluster", holdTime=None, extensions=None)
+    yield from crash_cost(lab, "kube-proxy, layer 2", services.address)
+    yield from crash_cost(lab, "BGP with default timers", services.routed[0], services.owner)
+    # Other Services must not have the Pods, as with a real ingress controller.
+    lab.api.delete("Service", "routed")
+    lab.api.delete("Service", "web")
+    installation.create_service("web", policy=None, type="ClusterIP")
+    yield from ingress_crashes(installation)
+    [address, _] = installation.expose("web", "layer2")
+    for title, data_plane in {"OVN-Kubernetes' signs": OVN_SHARED, "Cilium's signs": CILIUM}.items():
+        with imitating(lab, data_plane):
+            installation.replace_speakers()
+            if installation.implementation == "ours":
+                wait_for_data_plane(lab.api, data_plane)
+                wait_for_controllers(lab.api, "Automatic")
+            if data_plane == OVN_SHARED:
+                yield from pauses(lab, f"with {title}", address)
+            yield from crash_cost(lab, f"{title}, layer 2", address)
+        wait_until_ready(lab, address)
+
+
+def install(lab: Lab, name: str) -> Installation:
+    return UpstreamChart(lab, uses_frr_k8s=False) if name == THEIRS else Installation(lab)
+
+
 def measure(name: str) -> Rows:
     parts = options.parts
-    if set(parts) - {"bypass"}:
+    if set(parts) - {"setups", "bypass"}:
         with Lab() as lab, lab.as_client():
-            installation = UpstreamChart(lab, uses_frr_k8s=False) if name == THEIRS else Installation(lab)
+            installation = install(lab, name)
             yield from replacements(installation) if "replacement" in parts else ()
             address = installation.serve(holdTime=None, extensions=None).address
             yield from idle_periods(lab) if "rest" in parts else ()
             yield from rolling_updates(installation) if "update" in parts else ()
             yield from crashes(lab, address) if "crash" in parts else ()
             yield from shutdowns(lab, address) if "shutdown" in parts else ()
+    if "setups" in parts:
+        with Lab() as lab, lab.as_client():
+            yield from crash_costs(install(lab, name))
     if name == OURS and "bypass" in parts:
         with Lab(LabOptions(nodes=2)) as lab, lab.as_client():
             installation = Installation(lab)
@@ -216,7 +299,7 @@ def measure(name: str) -> Rows:
             yield from large_bypasses(installation)
 
 
-PARTS = ["replacement", "rest", "update", "crash", "shutdown", "bypass"]
+PARTS = ["replacement", "rest", "update", "crash", "shutdown", "setups", "bypass"]
 parser = argparse.ArgumentParser(prog="hack/bench recovery", description=__doc__)
 parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS, help="the parts to run (default: all)")
 parser.add_argument("--rounds", type=int, default=3, help="the number of rounds (default: %(default)s)")
