@@ -2,7 +2,7 @@ import MetalLBAPI
 
 /// Remembers the data plane of a node, and decides when to look at it again.
 ///
-/// What a service proxy has reported stays in effect while it is down, because its rules do too.
+/// The last report of a service proxy stays in effect while it is down, because its rules do too.
 struct DataPlaneTracker: Sendable {
   /// How often to poll after startup.
   enum Polling { case never, occasionally, often }
@@ -27,7 +27,7 @@ struct DataPlaneTracker: Sendable {
   /// The best guess, also while ``current`` is nil.
   var latest: DataPlane { evidence?.dataPlane(lastReported: lastReported) ?? .unknown }
 
-  /// How long to wait for kube-proxy. A busy one gets more time if there is no earlier report to fall back on.
+  /// The timeout for requests to kube-proxy. A busy one gets more time if there is no earlier report to fall back on.
   var timeout: Duration { lastReported == nil ? .seconds(1) : .milliseconds(250) }
 
   /// Makes the next poll due, unless one is in progress.

@@ -11,7 +11,7 @@ protocol FeaturePlanner: Sendable {
   func deadlines(with table: TableLifecycle) -> [ContinuousClock.Instant?]
 }
 
-/// What a ``FeaturePlanner`` sees in one pass of the ``NodeRulesStateMachine``.
+/// The input of a ``FeaturePlanner`` in one pass of the ``NodeRulesStateMachine``.
 struct Pass {
   let node: String
   let services: [NamespacedName: NodeService]

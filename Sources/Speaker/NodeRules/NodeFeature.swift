@@ -45,8 +45,8 @@ package enum FeatureStatus: Sendable, Hashable {
 package enum InactiveReason: Sendable, Hashable {
   case starting
   case permissionDenied
-  /// The kernel has rejected the rules with this error.
-  case kernel(String)
+  /// The kernel has rejected the rules with this error. `isUnsupported` means that it lacks an expression or a hook.
+  case kernel(String, isUnsupported: Bool = false)
   /// Only ping replies work, because the kernel cannot reject packets before routing.
   case pingOnly
   /// kube-proxy is in IPVS mode, which assigns the addresses to the node and translates connections after routing.
@@ -99,7 +99,7 @@ extension InactiveReason: CustomStringConvertible {
     case .starting: "the speaker is starting"
     case .permissionDenied:
       "the speaker is not permitted to modify nftables: add the NET_ADMIN capability"
-    case .kernel(let error): "the kernel rejected the rules (\(error))"
+    case .kernel(let error, _): "the kernel rejected the rules (\(error))"
     case .pingOnly:
       "addresses respond to ping, but rejecting connections to closed ports requires Linux 5.9 or later"
     case .ipvs:

@@ -28,7 +28,7 @@ package struct NodeRulesFeed: Sendable {
   ) -> [Input] {
     isLoaded = true
     return inputs(for: Set(speaker.serviceNames), in: speaker, objects: objects) + [
-      .unreadySpeakers(unreadySpeakers), .overview(ClusterOverview(speaker)),
+      .unreadySpeakers(unreadySpeakers), .overview(ClusterOverview(speaker, node: settings.node)),
     ]
   }
 
@@ -57,7 +57,8 @@ package struct NodeRulesFeed: Sendable {
       default: break
       }
     }
-    let overview = hasNewOverview ? [Input.overview(ClusterOverview(speaker))] : []
+    let overview =
+      hasNewOverview ? [Input.overview(ClusterOverview(speaker, node: settings.node))] : []
     return inputs(for: services, in: speaker, objects: objects) + overview + shutdown
   }
 
@@ -82,26 +83,23 @@ package struct ClusterOverview: Sendable, Hashable {
   let cluster: ClusterView
   /// The nodes that no longer respond, although Kubernetes considers them ready.
   let missingNodes: Set<String>
-  let usesGossip: Bool
   /// Whether the speaker has begun to announce.
   let hasStarted: Bool
+  /// The reason why the speakers cannot cooperate, or nil if they can.
+  let gossipObstacle: InactiveReason?
 
-  init(_ speaker: SpeakerStateMachine) {
+  init(_ speaker: SpeakerStateMachine, node: String) {
     configuration = speaker.configuration
     isConfigurationComplete = speaker.isConfigurationComplete
     cluster = speaker.cluster
     missingNodes = Set(speaker.missingReadyNodes)
-    usesGossip = speaker.usesGossip
     hasStarted = speaker.hasStarted
-  }
-
-  /// Returns why the speakers cannot cooperate, or nil if they can.
-  func gossipObstacle(for node: String) -> InactiveReason? {
-    guard usesGossip else { return .noGossip }
     let hasUpstreamSpeakers = cluster.nodes.contains { name, state in
       name != node && state.metadata == nil
         && (state.gossip?.isConnected == true || state.gossip == .speakerDown)
     }
-    return hasUpstreamSpeakers ? .upstreamSpeakers : nil
+    gossipObstacle = !speaker.usesGossip ? .noGossip : hasUpstreamSpeakers ? .upstreamSpeakers : nil
   }
+
+  var usesGossip: Bool { gossipObstacle != .noGossip }
 }

@@ -32,11 +32,14 @@ package struct NodeRulesStateMachine: Sendable {
     }
   }
 
-  /// What a speaker finds in the kernel when it starts.
+  /// The state that a speaker finds in the kernel when it starts.
   package struct Inheritance: Sendable {
     /// Whether the process has the NET_ADMIN capability.
     package var isPermitted = true
     package var hasHandoverTables = false
+    /// The families whose handover table has unexpired elements.
+    package var forwardingFamilies: Set<AddressFamily> = []
+    package var hasReturnPaths = false
     /// The addresses in the table of ``NodeFeature/ping``.
     package var pingAddresses: Set<IPAddress> = []
 
@@ -62,7 +65,7 @@ package struct NodeRulesStateMachine: Sendable {
     case connections(ConnectionScan.Result?)
     case podProbeResults([PodProbe: PodProbe.Outcome])
 
-    /// How long the input may wait for others, so that a burst of changes causes few writes.
+    /// The time for which the input may wait for others, so that a burst of changes causes few writes.
     package var toleratedDelay: Duration {
       if case .service = self { .milliseconds(50) } else { .zero }
     }
@@ -182,6 +185,10 @@ package struct NodeRulesStateMachine: Sendable {
     case .unreadySpeakers(let nodes): unreadySpeakers = nodes
     case .shutdown(let reason): shutdownReason = reason
     case .dataPlane(let evidence): dataPlane.record(evidence, now: now)
+    case .rulesWritten(.ping, .kernel(_, isUnsupported: true)?)
+    where ping?.rejectsClosedPorts == true:
+      ping?.rejectsClosedPorts = false
+      tables[.ping]?.abandonWrite()
     case .rulesWritten(let feature, let failure):
       tables[feature]?.endWrite(failure: failure, now: now)
     case .flowsRestarted(let feature, let hasSucceeded):
@@ -203,6 +210,9 @@ package struct NodeRulesStateMachine: Sendable {
     case .ping: overview.hasStarted ? nil : .starting
     case _ where dataPlane.current == nil: .starting
     case .bypass: dataPlane.masqueradeMark == nil ? .unknownMasqueradeMark : nil
+    // Requests may be missing while part of the configuration cannot be read.
+    case .returnPaths where inheritance.hasReturnPaths && !overview.isConfigurationComplete:
+      .starting
     case .returnPaths: overview.cluster.nodes[settings.node] == nil ? .starting : nil
     case .handover: nil
     }
@@ -244,14 +254,17 @@ package struct NodeRulesStateMachine: Sendable {
     case .bypass: return bypass.update(&table, in: pass) { BypassPlanner() }
     case .handover:
       let unready = exchange(&unreadySpeakers, with: [])
-      return handover.update(&table, in: pass) { Handover(pass, unreadySpeakers: unready) }
+      let families = exchange(&inheritance.forwardingFamilies, with: [])
+      return handover.update(&table, in: pass) {
+        Handover(pass, unreadySpeakers: unready, inheritedFamilies: families)
+      }
     case .ping:
       let inherited = exchange(&inheritance.pingAddresses, with: [])
       return ping.update(&table, in: pass) { PingPlanner(inheritedAddresses: inherited) }
     case .returnPaths:
+      inheritance.hasReturnPaths = false
       var rules = ReturnPathRules(returnPathRequests, settings: settings.returnPaths)
       rules.settings.avoidsOVNMarks = dataPlane.latest.isOVN
-      rules.mayLackRequests = !pass.overview.isConfigurationComplete
       if dataPlane.current == .ovnSharedGateway {
         rules.sharedGatewayBridge = dataPlane.evidence?.ovnGateway?.bridge
       }
@@ -268,7 +281,7 @@ package struct NodeRulesStateMachine: Sendable {
     if let reason = obstacle(to: feature, in: overview) ?? tables[feature]?.failure {
       return reason
     }
-    if !feature.isOptIn, let reason = overview.gossipObstacle(for: settings.node) { return reason }
+    if !feature.isOptIn, let reason = overview.gossipObstacle { return reason }
     guard tables[feature]?.isInstalled == true else { return .starting }
     switch feature {
     case .handover: return handover?.status == nil ? .starting : nil
@@ -279,7 +292,8 @@ package struct NodeRulesStateMachine: Sendable {
       let isReplaced =
         dataPlane.evidence?.hasCiliumInterface == true && handover?.receivesNoProbes == true
       return isReplaced ? .proxyWithoutTraffic : nil
-    case .ping, .returnPaths: return nil
+    case .ping: return ping?.rejectsClosedPorts == false ? .pingOnly : nil
+    case .returnPaths: return nil
     }
   }
 

@@ -42,8 +42,7 @@ package struct NodeService: Sendable, Hashable {
   ) {
     let snapshot = speaker.snapshot(of: key)
     guard let objects, let info = snapshot.info else { return nil }
-    addresses =
-      (try? snapshot.eligibility.get())?.addresses ?? speaker.announceableAddresses(of: key)
+    addresses = speaker.announceableAddresses(of: key, snapshot: snapshot)
     tcpPort = info.ports.tcp
     hasLocalTrafficPolicy = info.hasLocalTrafficPolicy
     isAnnounced = speaker.isAnnounced(key)

@@ -4,7 +4,9 @@ package import NetworkAddresses
 package enum RuleSet: Sendable, Hashable {
   case bypass(Bypass, masqueradeMark: UInt32)
   case handover(HandoverRules)
-  case ping([IPAddress: Set<PingElement>])
+  /// Kernels before 5.9 cannot reject packets before routing. Their table only replies to ping, and only for Services
+  /// that do not restrict their clients.
+  case ping([IPAddress: Set<PingElement>], rejectsClosedPorts: Bool)
   case returnPaths(ReturnPathRules)
 
   /// The interval at which unchanged rules are checked, repaired and renewed, or nil if there is nothing to maintain.

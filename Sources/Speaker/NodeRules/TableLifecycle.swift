@@ -82,7 +82,7 @@ struct TableLifecycle: Sendable {
   }
 
   mutating func endWrite(failure: InactiveReason?, now: ContinuousClock.Instant) {
-    let isAccepted = failure == nil || failure == .pingOnly
+    let isAccepted = failure == nil
     switch exchange(&write, with: nil) {
     case .rules(let selection) where !isUnwanted:
       (self.failure, isInstalled) = (failure, isAccepted)
@@ -94,6 +94,12 @@ struct TableLifecycle: Sendable {
     let delay = retry.map { min($0.delay * 2, maximumRetryDelay) } ?? Self.firstRetryDelay
     retry = isAccepted ? nil : (now + delay, delay)
     if !isAccepted { isOutdated = true }
+  }
+
+  /// Ends a write whose rules are about to be replaced, so that its failure is neither reported nor waited out.
+  mutating func abandonWrite() {
+    if case .rules(let selection) = exchange(&write, with: nil) { flows.waiting.merge(selection) }
+    isOutdated = true
   }
 
   /// Returns the flows to restart now, if any. Call ``endRestart(hasSucceeded:)`` with the result.

@@ -124,11 +124,10 @@ final class HandoverNetwork {
     tables[node - 1].elementLifetime = lifetime
   }
 
-  /// Returns whether a node's table still has the rules from before ``restartSpeaker(on:lifetime:)``.
+  /// Returns whether a speaker that starts on a node finds rules that still forward packets.
   func hasInheritedRules(on node: Int) async throws -> Bool {
-    try await NetworkThread.run(name: "table", in: self[node].networkNamespace) {
-      [table = tables[node - 1], family] in
-      table.hasInheritedRules(family, try NetfilterSocket())
+    try await NetworkThread.run(name: "table", in: self[node].networkNamespace) { [family] in
+      KernelRules.inheritance(of: [.handover]).forwardingFamilies == [family]
     }
   }
 

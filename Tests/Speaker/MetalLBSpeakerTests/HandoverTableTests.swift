@@ -84,22 +84,13 @@ struct HandoverTableTests {
       let own = try #require(IPAddress(network.address(of: 2)))
       var node = NodeState()
       node.addresses = [own]
-      let links = HandoverLinks(interfaces: interfaces, node: node, serviceAddresses: [own]).links
-      #expect(links.map(\.address) == [own])
-      let (held, withoutClient) = try await NetworkThread.run(
-        name: "count", in: network[2].networkNamespace
-      ) {
-        var counter = ConnectionCounter()
-        try NetfilterSocket().forEachTranslatedConnection {
-          counter.add(from: $0.source, to: $0.destination)
-        }
-        return (
-          try counter.externalConnectionCounts(links: links),
-          counter.connectionCounts(excluding: { "\($0)".hasSuffix("9") })
-        )
+      let links = HandoverLinks(interfaces: interfaces, node: node, serviceAddresses: [own])
+      #expect(links.links.map(\.address) == [own])
+      let scan = ConnectionScan(addresses: [network.serviceAddress], network: links)
+      let held = try await NetworkThread.run(name: "count", in: network[2].networkNamespace) {
+        try scan.run().counts
       }
       #expect(held == [network.serviceAddress: 1])
-      #expect(withoutClient.isEmpty)
 
       shutdown(connections[1].clientSocket, Int32(SHUT_WR))
       #expect(try await network.isDelivered(on: connections[1]))
@@ -373,13 +364,23 @@ struct HandoverTableTests {
     try await HandoverNetwork.with(.ipv4) { network in
       let (link, service) = (try network.link(of: 1), network.serviceAddress)
       let client = try #require(IPAddress("198.51.100.7"))
-      typealias Links = [LinkAddress: ConnectionCounter.AddressPair]
-      func filteredLinks(hasConnection: Bool = true, previous: Links = [:]) async throws -> Links {
+      typealias Links = [LinkAddress: ConnectionScan.AddressPair]
+      func scan(previous: Links = [:], of addresses: [IPAddress] = []) async throws
+        -> ConnectionScan.Result
+      {
         try await NetworkThread.run(name: "routes", in: network[1].networkNamespace) {
-          var counter = ConnectionCounter()
-          if hasConnection { counter.add(from: client, to: service) }
-          return try counter.filteredLinks([link], previous: previous)
+          var node = NodeState()
+          node.addresses = [link.address]
+          let links = HandoverLinks(
+            interfaces: try NodeInterface.all(), node: node, serviceAddresses: addresses)
+          return try ConnectionScan(
+            addresses: [service], network: links, filteredLinks: previous,
+            looksForStrictFilter: true
+          ).run()
         }
+      }
+      func filteredLinks() async throws -> Links {
+        try await scan(previous: [link: .init(client: client, service: service)]).filteredLinks
       }
       try await network[1].run(
         "sysctl", "-qw", "net.ipv4.conf.all.rp_filter=1", "net.ipv4.conf.eth0.rp_filter=0")
@@ -392,21 +393,15 @@ struct HandoverTableTests {
         ip address add 10.0.1.1/24 dev eth1
         ip route add 198.51.100.0/24 via 10.0.1.9
         """)
-      let filtered = try await filteredLinks()
-      #expect(Array(filtered.keys) == [link])
-      #expect(try await filteredLinks(hasConnection: false, previous: filtered) == filtered)
+      #expect(try await Array(filteredLinks().keys) == [link])
 
       try await network[1].run("sysctl", "-qw", "net.ipv4.conf.eth0.rp_filter=2")
-      #expect(try await filteredLinks(previous: filtered).isEmpty)
+      #expect(try await filteredLinks().isEmpty)
 
       // The default route shows where the clients of a routed address are, before any has connected.
       func withoutClients() async throws -> (isStrict: Bool, isFiltered: Bool) {
-        try await NetworkThread.run(name: "routes", in: network[1].networkNamespace) {
-          (
-            try ConnectionCounter.hasStrictFilter(on: [link]),
-            try !ConnectionCounter().filteredLinks([link], routedAddresses: [service]).isEmpty
-          )
-        }
+        let result = try await scan(of: [service])
+        return (result.hasStrictFilter, !result.filteredLinks.isEmpty)
       }
       #expect(try await withoutClients() == (false, false))
       try await network[1].run("sysctl", "-qw", "net.ipv4.conf.eth0.rp_filter=1")
@@ -439,7 +434,6 @@ struct HandoverTableTests {
       network.restartSpeaker(on: 2)
       #expect(try await network.hasInheritedRules(on: 2))
       reports += try await network.installRules([1, 2])
-      #expect(try await !network.hasInheritedRules(on: 2))
       #expect(try await network.isAlive(connection))
       #expect(reports.allSatisfy { $0.restoredTables.isEmpty })
 

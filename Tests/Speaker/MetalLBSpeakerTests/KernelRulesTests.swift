@@ -49,9 +49,10 @@ struct KernelRulesTests {
         ], links: [])
       return .handover(rules)
     case .ping:
-      return .ping([
-        address: [.address(address), .echo(address), .port(address, HostPort(.tcp, 80))]
-      ])
+      return .ping(
+        [
+          address: [.address(address), .echo(address), .port(address, HostPort(.tcp, 80))]
+        ], rejectsClosedPorts: true)
     case .returnPaths:
       let request = ReturnPathRequest(
         source: ConfigurationObject(

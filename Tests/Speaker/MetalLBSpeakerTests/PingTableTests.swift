@@ -35,7 +35,7 @@ struct PingTableTests {
     // Backdate the update, so that a Service without endpoints appears to have had none for a long time.
     rules.update(service, of: serviceName, now: now - .seconds(10))
     let entries = rules.plan(now: now)
-    try await node.set(.ping(entries), of: .ping)
+    try await node.set(.ping(entries, rejectsClosedPorts: true), of: .ping)
     try await node.expectSavedRulesToLoadAtBoot()
   }
 

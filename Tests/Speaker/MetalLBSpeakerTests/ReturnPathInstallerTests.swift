@@ -98,7 +98,6 @@ struct ReturnPathInstallerTests {
   private struct Network: Sendable {
     let namespaces: [TestNamespace]
     var installer = ReturnPathInstaller(node: "node-1", settings: ReturnPathSettings())
-    var mayLackRequests = false
 
     /// Runs a Bash script in which `$client`, `$router`, `$node`, `$pod` and `$remote` name the namespaces.
     @discardableResult
@@ -116,10 +115,9 @@ struct ReturnPathInstallerTests {
     mutating func update(_ requests: [ReturnPathRequest]) async throws -> [String] {
       let (updated, warnings) = try await NetworkThread.run(
         name: "paths", in: namespaces[2].networkNamespace
-      ) { [installer, mayLackRequests] in
+      ) { [installer] in
         var (installer, report) = (installer, WriteReport())
-        var rules = ReturnPathRules(requests, settings: installer.settings)
-        rules.mayLackRequests = mayLackRequests
+        let rules = ReturnPathRules(requests, settings: installer.settings)
         let warnings = try installer.update(rules, now: .now, report: &report)
         return (installer, warnings)
       }
@@ -335,11 +333,12 @@ struct ReturnPathInstallerTests {
       try await network.update(requests)
       #expect(try await network.kernelState.split(separator: "\n").sorted() == installed)
 
-      // A speaker that cannot read its configuration keeps them too.
-      network.installer = ReturnPathInstaller(node: "node-1", settings: ReturnPathSettings())
-      network.mayLackRequests = true
-      try await network.update([])
-      #expect(try await network.kernelState.split(separator: "\n").sorted() == installed)
+      let inheritance = try await NetworkThread.run(
+        name: "paths", in: network.namespaces[2].networkNamespace
+      ) {
+        KernelRules.inheritance(of: [.returnPaths])
+      }
+      #expect(inheritance.hasReturnPaths)
     }
   }
 

@@ -16,14 +16,18 @@ import Testing
     var proxyConfiguration: String? =
       #"{"kubeproxy.config.k8s.io":{"NFTables":{"MasqueradeBit":14},"IPTables":{"MasqueradeBit":14}}}"#
     var failure: InactiveReason?
+    var canReject = true
     var statuses: [NodeFeature: FeatureStatus] = [:]
     var warnings: [String] = []
     var writes: [(feature: NodeFeature, time: ContinuousClock.Instant)] = []
     var passCount = 0
 
-    init(_ features: Set<NodeFeature> = Set(NodeFeature.allCases), isPermitted: Bool = true) {
+    init(
+      _ features: Set<NodeFeature> = Set(NodeFeature.allCases), isPermitted: Bool = true,
+      hasReturnPaths: Bool = false
+    ) {
       var inheritance = NodeRulesStateMachine.Inheritance()
-      inheritance.isPermitted = isPermitted
+      (inheritance.isPermitted, inheritance.hasReturnPaths) = (isPermitted, hasReturnPaths)
       machine = NodeRulesStateMachine(.init(node: "a", features: features), inheriting: inheritance)
     }
 
@@ -36,7 +40,7 @@ import Testing
       ] {
         _ = speaker.handle(input, now: now)
       }
-      handle([.overview(ClusterOverview(speaker))])
+      handle([.overview(ClusterOverview(speaker, node: "a"))])
     }
 
     mutating func run(seconds: Int) {
@@ -52,6 +56,8 @@ import Testing
       var replies: [NodeRulesStateMachine.Input] = []
       for effect in machine.handle(inputs, now: now) {
         switch effect {
+        case .setRules(_, .ping(_, rejectsClosedPorts: true)?) where !canReject:
+          replies.append(.rulesWritten(.ping, failure: .kernel("no", isUnsupported: true)))
         case .setRules(let feature, _):
           writes.append((feature, now))
           replies.append(.rulesWritten(feature, failure: failure))
@@ -137,6 +143,21 @@ import Testing
     node.failure = nil
     node.run(seconds: 32)
     #expect(node.statuses[feature] == .active)
+  }
+
+  @Test func `A kernel that cannot reject connections replies to ping without delay`() {
+    var node = Harness([.ping])
+    node.canReject = false
+    node.start()
+    #expect(node.writes.count == 1 && node.statuses[.ping] == .inactive(.pingOnly))
+  }
+
+  @Test(arguments: [false, true])
+  func `Inherited return paths stay until the configuration is complete`(hasReturnPaths: Bool) {
+    var node = Harness([.returnPaths], hasReturnPaths: hasReturnPaths)
+    node.start()
+    node.run(seconds: 60)
+    #expect(node.writes.isEmpty == hasReturnPaths)
   }
 
   @Test func `A removal that fails is tried again`() {

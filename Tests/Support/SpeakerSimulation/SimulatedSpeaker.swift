@@ -80,7 +80,6 @@ struct SimulatedSpeaker {
   var rulesInbox: [NodeRulesStateMachine.Input] = []
   var rulesWakeTime: ContinuousClock.Instant?
   var featureStatuses: [NodeFeature: FeatureStatus] = [:]
-  var hasWrittenHandover = false
   @Indirect var kernel = SimulatedKernel()
   /// The addresses that an upstream speaker announces.
   var upstreamAddresses: Set<IPAddress> = []

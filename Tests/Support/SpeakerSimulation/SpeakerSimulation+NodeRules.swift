@@ -41,6 +41,9 @@ extension SpeakerSimulation {
     let settings = NodeRulesStateMachine.Settings(node: speaker.name, features: features)
     var inheritance = NodeRulesStateMachine.Inheritance()
     inheritance.hasHandoverTables = speaker.kernel.tables[.handover] != nil
+    if speaker.kernel.handover(now: now)?.policies.isEmpty == false {
+      inheritance.forwardingFamilies = [.ipv4]
+    }
     speaker.rules = NodeRulesStateMachine(settings, inheriting: inheritance)
     speaker.feed = NodeRulesFeed(settings, isPermitted: true)
   }
@@ -144,11 +147,9 @@ extension SpeakerSimulation {
     switch rules {
     case _ where isRejected, nil, .bypass(Bypass(), _)?:
       speakers[index].kernel.tables[feature] = nil
-    case .handover(let new)?
-    where new.keepsInheritedRules && old != nil && !speakers[index].hasWrittenHandover: break
+    case .handover(let new)? where !new.inheritedFamilies.isEmpty: break
     case let rules? where rules != old?.rules || disabledMechanism != .renewal:
       speakers[index].kernel.tables[feature] = (rules, now + (Self.lifetimes[feature] ?? .zero))
-      if feature == .handover { speakers[index].hasWrittenHandover = true }
     default: break
     }
     if disabledMechanism == .patience, case .bypass(let bypass, _)? = rules {

@@ -85,8 +85,10 @@ extension SpeakerStateMachine {
   }
 
   /// Returns the addresses of a Service that any node may announce, including those whose pool this speaker lacks.
-  package func announceableAddresses(of key: NamespacedName) -> [IPAddress] {
-    let snapshot = snapshot(of: key)
+  package func announceableAddresses(of key: NamespacedName, snapshot known: ServiceSnapshot? = nil)
+    -> [IPAddress]
+  {
+    let snapshot = known ?? snapshot(of: key)
     if case .success(let service) = snapshot.eligibility { return service.addresses }
     return missingConfiguration(of: key).isEmpty ? [] : snapshot.info?.addresses ?? []
   }
@@ -138,7 +140,9 @@ extension SpeakerStateMachine {
     localNode.metadata.flags.set(
       .incompleteRoutes, to: affected.values.contains { $0.contains(.bgp) })
     localNode.metadata.unconfiguredRanges = unconfiguredRanges(
-      containing: affected.filter { $0.value.contains(.layer2) }.keys.flatMap(announceableAddresses)
+      containing: affected.filter { $0.value.contains(.layer2) }.keys.flatMap {
+        announceableAddresses(of: $0)
+      }
     )
   }
 

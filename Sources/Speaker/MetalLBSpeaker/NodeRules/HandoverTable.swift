@@ -33,7 +33,7 @@ struct HandoverTable: Sendable {
   private typealias Rule = TableLayout.Rule
 
   let family: AddressFamily
-  /// How long the rules apply after their last renewal.
+  /// The time for which the rules apply after their last renewal.
   let elementLifetime: Duration
 
   /// A layout that forwards packets, which some kernels cannot do.

@@ -22,20 +22,22 @@ struct HandoverTables: Sendable {
     return false
   }
 
-  /// Returns whether the kernel still has the previous speaker's table with unexpired elements.
-  func hasInheritedRules(_ family: AddressFamily, _ socket: borrowing NetfilterSocket) -> Bool {
-    guard writers[family]?.hasTakenOver != true else { return false }
-    let keys = try? socket.keys(
-      of: HandoverTable.addressSetName, in: HandoverTable.name, family: .init(family))
-    return keys?.isEmpty == false
+  /// Returns the families whose table has unexpired elements.
+  static func forwardingFamilies(_ socket: borrowing NetfilterSocket) -> Set<AddressFamily> {
+    var families: Set<AddressFamily> = []
+    for family in AddressFamily.allCases {
+      let keys = try? socket.keys(
+        of: HandoverTable.addressSetName, in: HandoverTable.name, family: .init(family))
+      if keys?.isEmpty == false { families.insert(family) }
+    }
+    return families
   }
 
   mutating func write(
     _ rules: HandoverRules, through socket: borrowing NetfilterSocket, now: ContinuousClock.Instant,
     report: inout WriteReport
   ) throws(LinuxError) {
-    for family in AddressFamily.allCases {
-      if rules.keepsInheritedRules, hasInheritedRules(family, socket) { continue }
+    for family in AddressFamily.allCases where !rules.inheritedFamilies.contains(family) {
       let count = try Self.count(HandoverTable.counterName, family, socket) ?? 0
       if let last = packetCounts[family], count > last { report.forwardedPackets += count - last }
       let definition = HandoverTable(family: family, elementLifetime: elementLifetime)
@@ -81,13 +83,16 @@ extension HandoverProbe {
 }
 
 extension NodeInterface {
+  /// Returns nil for the loopback interface, and for an interface that is down.
+  init?(_ interface: NetworkInterface) {
+    guard interface.flags.contains(.up), !interface.flags.contains(.loopback) else { return nil }
+    self.init(
+      name: interface.name, kind: interface.kind, macAddress: interface.macAddress,
+      addresses: interface.addresses, hasMaster: interface.master != nil)
+  }
+
   /// Reads the interfaces of the calling thread's network namespace.
   static func all() throws(LinuxError) -> [NodeInterface] {
-    try NetworkInterface.all().filter { $0.flags.contains(.up) && !$0.flags.contains(.loopback) }
-      .map {
-        NodeInterface(
-          name: $0.name, kind: $0.kind, macAddress: $0.macAddress, addresses: $0.addresses,
-          hasMaster: $0.master != nil)
-      }
+    try NetworkInterface.all().compactMap(NodeInterface.init)
   }
 }

@@ -18,7 +18,7 @@ final class KernelRules: Sendable {
   private let node: String
   private let bypass = Mutex(TableWriter<Bypass.Frontend, Bypass.Translation>())
   private let handover = Mutex(HandoverTables())
-  private let ping = Mutex((table: PingTable(), writer: TableWriter<IPAddress, Set<PingElement>>()))
+  private let ping = Mutex(TableWriter<IPAddress, Set<PingElement>>())
   private let returnPaths = Mutex<ReturnPathInstaller?>(nil)
   /// Whether the kernel has everything that a bypass needs.
   private let supportsBypass = Mutex(false)
@@ -37,6 +37,11 @@ final class KernelRules: Sendable {
       }
       if features.contains(.handover) {
         inheritance.hasHandoverTables = try HandoverTables.exist(socket)
+        inheritance.forwardingFamilies = HandoverTables.forwardingFamilies(socket)
+      }
+      if features.contains(.returnPaths) {
+        inheritance.hasReturnPaths = try !RoutingSocket(owner: ReturnPathTable.owner).entries()
+          .isEmpty
       }
     } catch {
       inheritance.isPermitted = !error.isPermissionDenied
@@ -54,8 +59,10 @@ final class KernelRules: Sendable {
       if feature != .returnPaths {
         try? write(nil, of: feature, through: NetfilterSocket(), now: now, outcome: &outcome)
       }
-      let isDenied = (error as? LinuxError)?.isPermissionDenied == true
-      outcome.failure = isDenied ? .permissionDenied : .kernel("\(error)")
+      let cause = error as? LinuxError
+      outcome.failure =
+        cause?.isPermissionDenied == true
+        ? .permissionDenied : .kernel("\(error)", isUnsupported: cause?.isUnsupported == true)
     }
     return outcome
   }
@@ -86,9 +93,16 @@ final class KernelRules: Sendable {
     case (.handover, nil):
       try write(
         .handover(HandoverRules()), of: feature, through: socket, now: now, outcome: &outcome)
-    case (_, .ping(let entries)?):
-      try writePing(entries, through: socket, now: now, outcome: &outcome)
-    case (.ping, nil): try writePing(nil, through: socket, now: now, outcome: &outcome)
+    case (_, .ping(let entries, let rejectsClosedPorts)?):
+      let table = PingTable(rejectsClosedPorts: rejectsClosedPorts).table(for: entries)
+      _ = try ping.withLock {
+        try $0.write(table, through: socket, now: now, report: &outcome.report)
+      }
+    case (.ping, nil):
+      let table = PingTable().table(for: nil)
+      _ = try ping.withLock {
+        try $0.write(table, through: socket, now: now, report: &outcome.report)
+      }
     case (_, .returnPaths(let contents)?):
       outcome.warnings = try returnPaths.withLock { stored in
         var installer = stored?.settings == contents.settings ? stored : nil
@@ -99,23 +113,6 @@ final class KernelRules: Sendable {
     case (.returnPaths, nil):
       let none = ReturnPathRules([], settings: ReturnPathSettings())
       try write(.returnPaths(none), of: feature, through: socket, now: now, outcome: &outcome)
-    }
-  }
-
-  private func writePing(
-    _ entries: [IPAddress: Set<PingElement>]?, through socket: borrowing NetfilterSocket,
-    now: ContinuousClock.Instant, outcome: inout Outcome
-  ) throws {
-    try ping.withLock { ping in
-      do {
-        try ping.writer.write(
-          ping.table.table(for: entries), through: socket, now: now, report: &outcome.report)
-      } catch let error as LinuxError where error.isUnsupported && ping.table.rejectsClosedPorts {
-        ping.table.rejectsClosedPorts = false
-        try ping.writer.write(
-          ping.table.table(for: entries), through: socket, now: now, report: &outcome.report)
-      }
-      if !ping.table.rejectsClosedPorts { outcome.failure = .pingOnly }
     }
   }
 

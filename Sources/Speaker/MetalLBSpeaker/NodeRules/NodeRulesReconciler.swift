@@ -35,7 +35,7 @@ actor NodeRulesReconciler: Reconciler {
     }
   }
 
-  /// How long the first announcement may wait for the handover rules.
+  /// The longest time that the first announcement waits for the handover rules.
   private static let startupTimeout = Duration.seconds(1)
 
   nonisolated let queue: WorkQueue<Key>

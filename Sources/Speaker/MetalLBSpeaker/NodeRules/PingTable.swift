@@ -20,11 +20,9 @@ package struct PingTable: Sendable {
   package static let name = "metallb"
   private static let renewalInterval = Duration.seconds(20)
 
-  /// Whether the table rejects connections to closed ports. Kernels before 5.9 cannot reject packets before routing. On
-  /// those kernels the table only responds to ping, and only for Services that do not restrict their clients.
-  var rejectsClosedPorts = true
+  private let rejectsClosedPorts: Bool
 
-  package init() {}
+  package init(rejectsClosedPorts: Bool = true) { self.rejectsClosedPorts = rejectsClosedPorts }
 
   /// Returns the table with the elements of each address, or no table if they are nil.
   package func table(for entries: [IPAddress: Set<PingElement>]?) -> RuleTable<

@@ -40,7 +40,6 @@ struct ReturnPathInstaller: Sendable {
 
     let routing = try RoutingSocket(owner: ReturnPathTable.owner)
     let existing = try routing.entries()
-    if rules.mayLackRequests, !writer.hasTakenOver, !existing.isEmpty { return [] }
     var failure: LinuxError?
     let plan = planner.plan(
       installed: ReturnPathTable.installedPaths(in: existing, settings: settings),

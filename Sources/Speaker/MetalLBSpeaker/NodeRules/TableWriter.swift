@@ -78,7 +78,7 @@ package struct RuleTable<Key: Hashable & Sendable, Value: Equatable & Sendable>:
   var elements: @Sendable (Key, Value) -> [TableElement] = { _, _ in [] }
 }
 
-/// What writing the tables of a feature has found.
+/// The findings of one write of a feature's tables.
 package struct WriteReport: Sendable {
   /// The tables from which another process had removed rules, such as `inet metallb`.
   var restoredTables: [String] = []
@@ -100,8 +100,6 @@ package struct TableWriter<Key: Hashable & Sendable, Value: Equatable & Sendable
     var generation: UInt32
   }
 
-  /// Whether the kernel's table, or its absence, is this writer's work and not a previous speaker's.
-  private(set) var hasTakenOver = false
   private var written: Written?
 
   package init() {}
@@ -118,7 +116,6 @@ package struct TableWriter<Key: Hashable & Sendable, Value: Equatable & Sendable
     let (name, family) = (table.layout.name, table.layout.family)
     let removal = NetfilterTransaction.removing(table: name, family: family)
     let old = exchange(&written, with: nil)
-    hasTakenOver = true
     guard !table.layout.chains.isEmpty else {
       let exists = try old == nil ? socket.ruleCount(in: name, family: family) > 0 : true
       if exists { try socket.commit(removal) }

@@ -18,17 +18,27 @@ package struct ConnectionScan: Sendable {
     package let counts: [IPAddress: Int]
     /// The links on which a strict reverse path filter would drop forwarded packets, each with a client that shows it.
     package var filteredLinks: [LinkAddress: AddressPair] = [:]
-    /// Whether any link has such a filter, if ``ConnectionScan/looksForStrictFilter`` was set.
+    /// Whether the scan has found such a filter on any link.
     package var hasStrictFilter = false
 
     package init(counts: [IPAddress: Int]) { self.counts = counts }
   }
 
-  package let addresses: Set<IPAddress>
-  package let network: HandoverLinks
-  /// The previous result, whose clients are checked again.
-  package let filteredLinks: [LinkAddress: AddressPair]
-  package let looksForStrictFilter: Bool
+  let addresses: Set<IPAddress>
+  let network: HandoverLinks
+  /// The previous result, whose clients are checked again, even if their connections have closed.
+  let filteredLinks: [LinkAddress: AddressPair]
+  /// Whether to look for a strict filter also on the links that no client's route avoids.
+  let looksForStrictFilter: Bool
+
+  package init(
+    addresses: Set<IPAddress>, network: HandoverLinks,
+    filteredLinks: [LinkAddress: AddressPair] = [:],
+    looksForStrictFilter: Bool = false
+  ) {
+    (self.addresses, self.network) = (addresses, network)
+    (self.filteredLinks, self.looksForStrictFilter) = (filteredLinks, looksForStrictFilter)
+  }
 }
 
 /// Decides when to scan the conntrack table. A scan can take seconds on a busy node.

@@ -45,7 +45,8 @@ struct Handover: FeaturePlanner {
   private var rules = HandoverRules()
   private var lastUpdateTime: ContinuousClock.Instant
 
-  init(_ pass: Pass, unreadySpeakers: Set<String>) {
+  init(_ pass: Pass, unreadySpeakers: Set<String>, inheritedFamilies: Set<AddressFamily>) {
+    rules.inheritedFamilies = inheritedFamilies
     let cluster = pass.overview.cluster
     let starting = unreadySpeakers.filter { cluster.nodes[$0]?.isReady == true }
     peers = HandoverPeers(awaiting: cluster.members.union(starting).subtracting([pass.node]))
@@ -114,8 +115,9 @@ struct Handover: FeaturePlanner {
     if !outdated.isEmpty { effects.append(.speaker(.reannounce(outdated.sorted()))) }
     guard let network = updateNetwork(in: pass) else { return effects }
     if scans.begin(now: now), let scan { effects.append(.scanConnections(scan)) }
-    guard pass.overview.gossipObstacle(for: pass.node) == nil else {
+    guard pass.overview.gossipObstacle == nil else {
       (planner, status, verifier, isChecking) = (nil, nil, PathVerifier(), false)
+      rules.inheritedFamilies = []
       table.remove()
       return effects
     }
@@ -189,7 +191,7 @@ struct Handover: FeaturePlanner {
       probes = new.probes(for: addresses.tcpPorts)
       rules.probeDestinations = Set(probes.destinations.values)
     }
-    rules.keepsInheritedRules = peers.isAwaitingPeers
+    if !peers.isAwaitingPeers { rules.inheritedFamilies = [] }
     guard scans.hasResult else { return }
     status = HandoverStatus(links: links, addresses: bitmap, revision: peers.rejoinCount)
     status?.failedLinks = failedLinks

@@ -9,7 +9,7 @@ import NetworkAddresses
 struct OtherSenders: Sendable {
   /// The duration of a burst of announcements.
   private static let repeatInterval = Duration.seconds(5)
-  /// How long a Pod may keep sending after it has stopped serving. Its node can hold a dead connection for much longer.
+  /// The time for which a Pod may keep sending after it has stopped serving. Its node can hold a dead connection for much longer.
   private static let repeatLimit = Duration.seconds(60)
 
   /// The addresses that each responding peer holds.

@@ -29,6 +29,8 @@ package struct PingPlanner: Sendable {
     var idleSince: ContinuousClock.Instant?
   }
 
+  /// False once the kernel has turned out to be too old for that.
+  var rejectsClosedPorts = true
   private var services: [NamespacedName: ServiceRecord] = [:]
   private var servicesByAddress: [IPAddress: Set<NamespacedName>] = [:]
   /// The Service addresses whose traffic still arrives at this node.
@@ -150,7 +152,7 @@ package struct PingPlanner: Sendable {
 extension PingPlanner: FeaturePlanner {
   mutating func update(_ table: inout TableLifecycle, in pass: Pass) -> [Effect] {
     for key in pass.changes.keys { update(pass.services[key]?.ping, of: key, now: pass.now) }
-    table.set(.ping(plan(now: pass.now)))
+    table.set(.ping(plan(now: pass.now), rejectsClosedPorts: rejectsClosedPorts))
     if takeDueConntrackScan(now: pass.now) { table.restart(.untranslated(entries)) }
     return []
   }

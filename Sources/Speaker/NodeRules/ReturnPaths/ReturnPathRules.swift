@@ -7,9 +7,6 @@ package struct ReturnPathRules: Sendable, Hashable {
   package var settings: ReturnPathSettings
   /// The name of the gateway bridge, if OVN-Kubernetes runs in shared gateway mode.
   package var sharedGatewayBridge: String?
-  /// Whether requests may be missing because part of the configuration cannot be read. If so, the paths of the previous
-  /// speaker stay as they are.
-  package var mayLackRequests = false
 
   package init(_ requests: [ReturnPathRequest], settings: ReturnPathSettings) {
     self.requests = requests
