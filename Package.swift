@@ -203,6 +203,7 @@ let groups: [[Target]] = [
       pure(
         "ClusterConfiguration",
         ["NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "LegacyConfiguration", algorithms]),
+      pure("FailoverForecasting", ["KubernetesAPI", "MetalLBAPI"]),
       shell(
         "ConfigurationWatch",
         [
@@ -216,6 +217,7 @@ let groups: [[Target]] = [
           "ErrorText", "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting",
           "ClusterConfiguration", "OperatorRendering",
         ]),
+      tests("FailoverForecasting", ["KubernetesAPI", "MetalLBAPI"]),
       tests(
         "LegacyConfiguration",
         ["NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "GoldenFiles"],
@@ -242,7 +244,7 @@ let groups: [[Target]] = [
         "MetalLBController",
         [
           "CompactCollections", "ErrorText", "Timekeeping", "NetworkAddresses", "IPAllocation",
-          "ServiceAssignment",
+          "ServiceAssignment", "FailoverForecasting",
           "KubernetesAPI",
           "MetalLBAPI", "LegacyConfiguration", "ClusterConfiguration", "KubernetesClient",
           "ControllerRuntime", "ConfigurationWatch", "WebhookServer", asyncHTTPClient,
@@ -467,7 +469,8 @@ let groups: [[Target]] = [
       pure(
         "ClusterModel",
         [
-          "Announcement", "ClusterConfiguration", "IPAllocation", "KubernetesAPI",
+          "Announcement", "ClusterConfiguration", "FailoverForecasting", "IPAllocation",
+          "KubernetesAPI",
           "MetalLBAPI", "NetworkAddresses", "OperatorRendering", "ServiceAssignment",
         ]),
       pure(
@@ -481,6 +484,7 @@ let groups: [[Target]] = [
         "Diagnosis",
         [
           "Announcement", "ChangePlanning", "ClusterConfiguration", "ClusterModel", "NodeRules",
+          "FailoverForecasting",
           "IPAllocation", "KubernetesAPI", "MetalLBAPI", "NetworkAddresses", "OperatorRendering",
           "ServiceAssignment",
         ]),
@@ -488,7 +492,8 @@ let groups: [[Target]] = [
         "Reports",
         [
           "Announcement", "ChangePlanning", "ClusterConfiguration", "ClusterModel", "Diagnosis",
-          "IPAllocation", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "NetworkAddresses",
+          "FailoverForecasting", "IPAllocation", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
+          "NetworkAddresses",
           "OperatorRendering", "ServiceAssignment",
         ]),
       shell(
@@ -536,7 +541,7 @@ let groups: [[Target]] = [
         name: "DiagnosisTests",
         dependencies: [
           "Announcement", "BGP", "ChangePlanning", "ClusterConfiguration", "ClusterModel",
-          "Diagnosis",
+          "Diagnosis", "FailoverForecasting",
           "GoldenFiles", "KubernetesAPI", "KubernetesYAML", "Layer2", "LegacyConfiguration",
           "MetalLBAPI",
           "NetworkAddresses", "OperatorRendering", "Reports", "SeededRandomness",

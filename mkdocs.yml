@@ -123,6 +123,7 @@ nav:
   - reference/permissions.md
   - reference/selection.md
   - reference/node-rules.md
+  - reference/forecast.md
   - reference/limits.md
   - reference/release-contents.md
   - reference/tested.md

@@ -1753,9 +1753,39 @@ spec:
                       type: string
                   deadNodes:
                     type: array
-                    description: Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only if spec.extensions.failover.failedNodePods is "MarkNotReady" in the MetalLB resource.
+                    description: Names of the nodes that this speaker has detected as failed. Reported by speakers only.
                     items:
                       type: string
+                  failover:
+                    type: object
+                    description: Facts that determine how long clients are affected when a node crashes. "metallb status" and "metallb explain" compute their forecast from them. Reported by speakers only.
+                    properties:
+                      dataPlane:
+                        type: string
+                        description: 'Software that handles Service traffic on this speaker''s node: "KubeProxyIPTables", "KubeProxyNftables", "KubeProxyIPVS", "OVNSharedGateway", "OVNLocalGateway", "Cilium" or "Unknown".'
+                      bypass:
+                        type: string
+                        description: 'Whether this speaker can keep new connections away from the Pods of a failed node: "Active", "Disabled", or the reason why the bypass is inactive, such as "NoKubeProxy".'
+                      detectionSeconds:
+                        type: integer
+                        description: Longest time that this speaker needs to detect the crash of another node.
+                      routers:
+                        type: array
+                        description: BGP peers with which this speaker has established a session.
+                        items:
+                          type: object
+                          required:
+                          - peer
+                          properties:
+                            peer:
+                              type: string
+                              description: Name of the BGPPeer.
+                            detectionSeconds:
+                              type: integer
+                              description: Longest time that the peer needs to detect the crash of this speaker's node. Omitted if the session has neither BFD nor a hold timer.
+                            bfd:
+                              type: string
+                              description: State of BFD, "Up" or "Down". Omitted if the BGPPeer has no bfdProfile.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -3819,7 +3849,7 @@ spec:
                 properties:
                   failover:
                     type: object
-                    description: When traffic moves away from a node, and what happens to its Pods and connections. Changing these settings restarts the speakers.
+                    description: When traffic moves away from a node, and what happens to its Pods and connections. Changing any of these settings except failedNodePods restarts the speakers.
                     nullable: true
                     x-kubernetes-validations:
                     - rule: '!has(self.failedNodePods) || self.failedNodePods == ''Keep'' || !has(self.detection) || self.detection != ''GossipOnly'''
@@ -3840,13 +3870,13 @@ spec:
                         - Disabled
                       failedNodePods:
                         type: string
-                        description: What happens to the Pods of a failed node. With "Keep" (the default), they remain Service endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the controller sets their Ready condition to False about 1 second after a majority of the speakers have detected the failure. It marks only the Pods of ReplicaSets and DaemonSets, unless they have the annotation metallb.io/keep-ready. "MarkNotReady" requires Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly detection.
+                        description: What happens to the Pods of a failed node. With "Keep", they remain Service endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the controller sets their Ready condition to False about 1 second after a majority of the speakers have detected the failure. It marks only the Pods of ReplicaSets and DaemonSets, unless they have the annotation metallb.io/keep-ready. If omitted, Pods are marked only with OVN-Kubernetes or Cilium's kube-proxy replacement, and only if they are behind one of MetalLB's Services with the external traffic policy Cluster and have no persistent volume or host path. Marking requires Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly detection.
                         enum:
                         - Keep
                         - MarkNotReady
                       connections:
                         type: string
-                        description: 'How speakers protect connections during a failover: "Handover" (the default) or "Reset". With "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP flows, and new connections avoid the Pods of a failed node before Kubernetes detects the failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both features off, so the speakers do not need NET_ADMIN.'
+                        description: 'How speakers protect connections during a failover: "Handover" (the default) or "Reset". With "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP flows, and new connections avoid the Pods of a failed node before Kubernetes detects the failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both features off, so the speakers do not need NET_ADMIN. With "Reset", Pods are marked as not ready only if failedNodePods is "MarkNotReady".'
                         enum:
                         - Handover
                         - Reset
@@ -4550,6 +4580,12 @@ rules:
   verbs:
   - create
   - delete
+  - list
+- apiGroups:
+  - ""
+  resources:
+  - resourcequotas
+  verbs:
   - list
 - apiGroups:
   - ""
@@ -6391,6 +6427,11 @@ spec:
       terminationGracePeriodSeconds: 10
       nodeSelector:
         kubernetes.io/os: linux
+      tolerations:
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 5
       affinity:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -6509,6 +6550,11 @@ spec:
       terminationGracePeriodSeconds: 10
       nodeSelector:
         kubernetes.io/os: linux
+      tolerations:
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 5
       affinity:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:

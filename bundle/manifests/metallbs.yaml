@@ -1562,8 +1562,8 @@ spec:
                   failover:
                     type: object
                     description: >-
-                      When traffic moves away from a node, and what happens to its Pods and connections. Changing these
-                      settings restarts the speakers.
+                      When traffic moves away from a node, and what happens to its Pods and connections. Changing any of
+                      these settings except failedNodePods restarts the speakers.
                     nullable: true
                     x-kubernetes-validations:
                     - rule: >-
@@ -1594,13 +1594,15 @@ spec:
                       failedNodePods:
                         type: string
                         description: >-
-                          What happens to the Pods of a failed node. With "Keep" (the default), they remain Service
-                          endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With
-                          "MarkNotReady", the controller sets their Ready condition to False about 1 second after a
-                          majority of the speakers have detected the failure. It marks only the Pods of ReplicaSets and
-                          DaemonSets, unless they have the annotation metallb.io/keep-ready. "MarkNotReady" requires
-                          Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly
-                          detection.
+                          What happens to the Pods of a failed node. With "Keep", they remain Service endpoints for the
+                          40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the
+                          controller sets their Ready condition to False about 1 second after a majority of the speakers
+                          have detected the failure. It marks only the Pods of ReplicaSets and DaemonSets, unless they
+                          have the annotation metallb.io/keep-ready. If omitted, Pods are marked only with
+                          OVN-Kubernetes or Cilium's kube-proxy replacement, and only if they are behind one of
+                          MetalLB's Services with the external traffic policy Cluster and have no persistent volume or
+                          host path. Marking requires Kubernetes 1.30 or later and at least three nodes, and cannot be
+                          combined with GossipOnly detection.
                         enum: [Keep, MarkNotReady]
                       connections:
                         type: string
@@ -1610,7 +1612,8 @@ spec:
                           flows, and new connections avoid the Pods of a failed node before Kubernetes detects the
                           failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless
                           admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both
-                          features off, so the speakers do not need NET_ADMIN.
+                          features off, so the speakers do not need NET_ADMIN. With "Reset", Pods are marked as not
+                          ready only if failedNodePods is "MarkNotReady".
                         enum: [Handover, Reset]
                       drainOn:
                         type: array

@@ -37,8 +37,8 @@ extension Duration {
     }
   }
 
-  /// The duration in seconds with two decimal places, as used for downtime, for example `0.74 s`.
-  package var downtimeText: String {
+  /// The duration in seconds with two decimal places, for example `0.74 s`.
+  package var gapText: String {
     let hundredths =
       components.seconds * 100 + (components.attoseconds + 5_000_000_000_000_000)
       / 10_000_000_000_000_000

@@ -18,7 +18,7 @@ package struct Finding: Sendable, Hashable {
     case installation, gateway, serviceClass, annotations, status, address, pool
     case endpoints, ports, advertised, speaker, nodes, owner, moved
     case interface, dataPlane, traffic, flows, neighborResolution, forwarding, pods, reply
-    case connection, localConnection, handover, ping, peer, router
+    case connection, localConnection, handover, failover, ping, peer, router
   }
 
   /// A line below the message, such as the reason why one pool was skipped.

@@ -27,6 +27,8 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   // Endpoints
   case noPodSelected = "NoPodSelected"
   case noReadyEndpoints = "NoReadyEndpoints"
+  /// A node with endpoints or routes of the Service has failed.
+  case nodeFailed = "NodeFailed"
   /// With `externalTrafficPolicy: Local`, an endpoint without a `nodeName` receives no external traffic.
   case endpointWithoutNode = "EndpointWithoutNode"
   /// The Service has a port that no endpoint exposes.

@@ -1,4 +1,5 @@
 package import ClusterModel
+package import FailoverForecasting
 package import KubernetesAPI
 package import NetworkAddresses
 
@@ -30,6 +31,8 @@ package struct ServiceExplanation: Sendable {
   package var isConverging = false
   /// The ports that the failure is limited to, such as `80/UDP`. Empty if it may affect all ports.
   package var failedPorts: [String] = []
+  /// The cost of a node's crash. Nil if the Service does not work, or if other software announces it.
+  package var failover: FailoverForecast?
   package var result = InspectionResult.unclear
 
   /// - Parameter address: The Service's address checker. If nil, a new checker is created.
@@ -49,6 +52,7 @@ package struct ServiceExplanation: Sendable {
     nodeOutcomes = checker.nodeOutcomes
     sessions = checker.sessions
     isConverging = checker.isConverging
+    failover = checker.failover
     let failures = checks.filter { $0.state == .failed }
     if !failures.isEmpty, failures.allSatisfy({ $0.step == .ports }) {
       failedPorts = checker.portsWithoutTarget

@@ -48,12 +48,12 @@ extension MoveHistory.Entry: ReportRow {
     .init(column: "TO", key: "to") { .text($0.node) },
     .init(column: "CAUSE", key: "cause") { .text($0.move.cause) },
     .init(key: "addresses") { .list($0.move.addresses) },
-    .init(column: "DOWNTIME", placeholder: "unknown") { .text($0.downtimeText) },
+    .init(column: "UNANNOUNCED", placeholder: "unknown") { .text($0.gapText) },
     .init(key: "downtimeMilliseconds") { .number($0.move.gapMilliseconds) },
   ]
 
-  private var downtimeText: String? {
-    move.gapMilliseconds.map { $0 == 0 ? "-" : "up to \(Duration.milliseconds($0).downtimeText)" }
+  private var gapText: String? {
+    move.gapMilliseconds.map { $0 == 0 ? "-" : "up to \(Duration.milliseconds($0).gapText)" }
   }
 }
 

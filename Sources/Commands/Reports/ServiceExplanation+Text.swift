@@ -64,7 +64,7 @@ extension ServiceExplanation {
   }
 
   package var json: JSONValue {
-    [
+    var object: JSONValue = [
       "service": ["namespace": .string(service.namespace), "name": .string(service.name)],
       "addresses": .strings(addresses.map(\.description)), "result": .string(result.rawValue),
       "checks": checks.map(CheckRow.init).json,
@@ -74,6 +74,8 @@ extension ServiceExplanation {
         nodeOutcomes.map { ["name": .string($0.name), "reason": .string($0.outcome)] }),
       "peers": sessions.json,
     ]
+    object["failover"] = failover.map { ForecastRow(traffic: nil, forecast: $0).json }
+    return object
   }
 }
 

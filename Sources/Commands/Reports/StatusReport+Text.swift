@@ -24,6 +24,10 @@ extension StatusReport {
       + (hasOtherAnnouncer ? [.assigned] : [])
   }
 
+  private var forecasts: [ForecastRow] {
+    cluster.failoverSummary.map { ForecastRow(traffic: $0, forecast: $1) }
+  }
+
   /// Formats the overview, which stays below 60 lines regardless of the cluster's size.
   ///
   /// - Parameter showsProblemsFirst: Whether the problems precede the tables, for output whose end may be cut off.
@@ -50,6 +54,9 @@ extension StatusReport {
         )
       }
       text += "\n"
+    }
+    if !forecasts.isEmpty {
+      text += forecasts.map { style.paragraph("\($0.text)") }.joined() + "\n"
     }
     if let inventory {
       let states = cluster.areSpeakersDisabled ? [.assigned, .waiting] : countedStates
@@ -327,6 +334,7 @@ extension StatusReport {
         object["services"]?[state.rawValue] = .number(inventory.count(state))
       }
     }
+    object["failover"] = forecasts.json
     object["problems"] = problems.json
     object["unreadable"] = readIssues.json
     return .object(object)

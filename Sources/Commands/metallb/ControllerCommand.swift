@@ -113,10 +113,7 @@ struct ControllerCommand: AsyncParsableCommand {
     options.loadBalancerClass = loadBalancerClass
     options.webhookMode = webhookMode
     options.bgpType = environment("METALLB_BGP_TYPE")
-    options.marksDeadNodePods =
-      MetalLBAPI.MetalLB.FailedNodePodPolicy(
-        rawValue: environment(ExtensionVariable.failedNodePods))
-      == .markNotReady
+    options.podMarking = PodMarking(rawValue: environment(ExtensionVariable.failedNodePods))
     options.areSpeakersDisabled =
       environment(ExtensionVariable.speakers) == FeatureState.disabled.rawValue
     return options

@@ -107,10 +107,6 @@ struct SpeakerCommand: AsyncParsableCommand {
     options.runsBFDInRealTime =
       MetalLBAPI.MetalLB.BFDScheduling(rawValue: environment("METALLB_BFD_SCHEDULING"))
       == .realtime
-    options.reportsDeadNodes =
-      MetalLBAPI.MetalLB.FailedNodePodPolicy(
-        rawValue: environment(ExtensionVariable.failedNodePods))
-      == .markNotReady
     options.usesServiceProbes = state(of: ExtensionVariable.serviceProbes) != .disabled
     options.hasICMPReplies = state(of: ExtensionVariable.icmpReplies) == .enabled
     options.hasConnectionHandover = state(of: ExtensionVariable.connectionHandover) != .disabled

@@ -8,6 +8,9 @@ extension ConfigurationState {
     return metadata.name.hasPrefix(prefix) ? String(metadata.name.dropFirst(prefix.count)) : nil
   }
 
+  /// The speaker's report about failovers, or nil if it has written none.
+  package var failover: FailoverReport? { status?.extensions?.failover }
+
   /// The condition type that a speaker sets while FRR rejects its configuration.
   package static let rejectedByFRRCondition = "RejectedByFRR"
   /// The condition type that a speaker sets while `icmpReplies` is enabled but the rules are not installed on its node.

@@ -18,6 +18,9 @@ package enum DataPlane: String, Codable, Sendable, Hashable, CaseIterable {
   }
   package var isOVN: Bool { self == .ovnSharedGateway || self == .ovnLocalGateway }
 
+  /// Whether only a change of the endpoints can keep connections away from a failed node, because no bypass can run.
+  package var needsPodMarking: Bool { isOVN || self == .cilium }
+
   package init(from decoder: any Decoder) throws {
     self = Self(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .unknown
   }

@@ -2,7 +2,7 @@
 package enum ExtensionVariable {
   /// A ``MetalLB/Detection``.
   package static let detection = "METALLB_FAILOVER_DETECTION"
-  /// A ``MetalLB/FailedNodePodPolicy``.
+  /// A ``PodMarking``.
   package static let failedNodePods = "METALLB_FAILED_NODE_PODS"
   /// The values of `failover.drainOn`, separated by commas.
   package static let drainOn = "METALLB_DRAIN_ON"

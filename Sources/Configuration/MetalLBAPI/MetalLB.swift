@@ -90,8 +90,8 @@ package struct MetalLB: KubernetesResource {
     /// `Enabled` (the default) or `Disabled`: whether speakers probe Services through a node while they postpone a
     /// move to or from that node.
     package var serviceProbes: FeatureState?
-    /// `Keep` (the default) or `MarkNotReady`, which removes a node's Pods from their Services as soon as the node is
-    /// declared dead.
+    /// `Keep`, or `MarkNotReady`, which removes a node's Pods from their Services as soon as the node is declared dead.
+    /// If omitted, the operator decides; see ``PodMarking/automatic``.
     package var failedNodePods: FailedNodePodPolicy?
     /// `Handover` (the default) keeps TCP connections open when their traffic moves to another node, and keeps new
     /// connections away from the Pods of a failed node. `Reset` does neither.

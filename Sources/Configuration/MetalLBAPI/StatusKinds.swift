@@ -189,9 +189,10 @@ package struct ConfigurationState: KubernetesResource {
     package var quarantined: [Quarantine]?
     /// Up to ten Services whose status another client keeps overwriting. Set only on the controller's object.
     package var contestedServices: [ContestedService]?
-    /// The names of the nodes that the speaker considers dead. Set only on a speaker's object, with
-    /// `failedNodePods: MarkNotReady`.
+    /// The names of the nodes that the speaker considers dead. Set only on a speaker's object.
     package var deadNodes: [String]?
+    /// Set only on a speaker's object.
+    package var failover: FailoverReport?
     /// The IP addresses that are configured on the speaker's node. Absent until the speaker has reported them.
     package var nodeAddresses: [String]?
     /// The IPv4 subnets of the interfaces on which the speaker can announce, in CIDR notation.

@@ -1,5 +1,6 @@
 import ConfigurationWatch
 import CoreMetrics
+import FailoverForecasting
 import IPAllocation
 import KubernetesAPI
 import Metrics
@@ -17,6 +18,7 @@ final class ControllerMetrics: Sendable {
   private let waitingGauge: Gauge
   private let waitingServices = Mutex<Set<NamespacedName>>([])
   private let factory: any MetricsFactory
+  private let forecastGauges = Mutex<[Gauge]>([])
   private let poolGauges = Mutex<[String: [Gauge]]>([:])
 
   init(factory: any MetricsFactory) {
@@ -38,6 +40,7 @@ final class ControllerMetrics: Sendable {
     waitingServices.withLock { $0 = [] }
     waitingGauge.record(0)
     record([:])
+    record([])
   }
 
   /// Records whether a Service needs an address and has none in its status.
@@ -53,6 +56,21 @@ final class ControllerMetrics: Sendable {
   func recordConfiguration(isStale: Bool) {
     configLoadedGauge.record(1)
     self.configStaleGauge.record(isStale ? 1 : 0)
+  }
+
+  /// Replaces the forecasts. An unknown time has no series, and one without a bound is infinite.
+  func record(_ forecasts: [(traffic: FailoverModel.Traffic, forecast: FailoverForecast)]) {
+    forecastGauges.withLock { gauges in
+      for gauge in gauges { gauge.destroy() }
+      gauges = forecasts.filter { $0.forecast.limit != .unknown }.map { traffic, forecast in
+        let gauge = Gauge(
+          label: "metallb_failover_forecast_seconds",
+          dimensions: [("traffic", traffic.rawValue), ("limit", forecast.limit.rawValue)],
+          factory: factory)
+        gauge.record(forecast.seconds.map(Double.init) ?? .infinity)
+        return gauge
+      }
+    }
   }
 
   /// Counts a call to a floating IP hook endpoint.
@@ -108,6 +126,8 @@ extension MetalLBControllerService {
   package static let metricHelp = [ownMetricHelp, ClientMetricHelp.texts]
 
   private static let ownMetricHelp = [
+    "metallb_failover_forecast_seconds":
+      "Longest time for which new connections would fail if a node crashed.",
     "metallb_floating_ip_calls_total": "Number of calls to floating IP hooks, by result.",
     "metallb_node_failure_pods_total":
       "Number of Pods on failed nodes that the controller has marked as not ready.",

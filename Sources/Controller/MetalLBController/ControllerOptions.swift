@@ -1,5 +1,6 @@
 import KubernetesAPI
 import LegacyConfiguration
+package import MetalLBAPI
 
 /// The options of `metallb controller`, from flags and environment variables. The defaults match those of the flags;
 /// see the command's help.
@@ -28,8 +29,8 @@ package struct ControllerOptions: Sendable, Hashable {
   package var webhookMode = WebhookMode.enabled
   /// `METALLB_BGP_TYPE`: the BGP backend to assume if no MetalLB object specifies one. Empty means native.
   package var bgpType = ""
-  /// `METALLB_FAILED_NODE_PODS=MarkNotReady`: mark the Pods of dead nodes as not ready.
-  package var marksDeadNodePods = false
+  /// `METALLB_FAILED_NODE_PODS`: the form in which the Pods of dead nodes are marked as not ready, if any.
+  package var podMarking: PodMarking?
   /// `METALLB_SPEAKERS=Disabled`: other software announces the addresses, so pools need no advertisements.
   package var areSpeakersDisabled = false
 

@@ -45,6 +45,10 @@ extension MetalLBControllerService {
       hookClient: makeFloatingIPClient(), recorder: recorder, metrics: metrics, manager: manager)
     let releasedStates = ReleasedStateReconciler(
       speakerStates: informers.cluster.speakerStates, client: client, manager: manager)
+    let forecast = ForecastReconciler(
+      marking: options.podMarking, speakerStates: informers.cluster.speakerStates,
+      configuration: configuration,
+      metrics: metrics, manager: manager)
 
     // Services stop in reverse order, so this one stops after the reconcilers, and before the Lease is released.
     let lastWrite = ClosureService {
@@ -56,6 +60,7 @@ extension MetalLBControllerService {
     manager.add(configuration, name: "configuration", watchdog: watchdog)
     manager.add(state, name: "configurationState")
     manager.add(releasedStates, name: "releasedStates")
+    manager.add(forecast, name: "forecast")
     manager.add(retention, name: "retention")
     manager.add(resourceStatus, name: "resourceStatus")
     manager.add(floatingIPs, name: "floatingIPs")

@@ -66,11 +66,11 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
       try await gracefulShutdown()
       return
     }
-    guard options.marksDeadNodePods else { return try await runElection() }
+    guard let marking = options.podMarking else { return try await runElection() }
     // Every replica, including standby replicas, marks the Pods of dead nodes as not ready.
     let manager = Manager(time: time, logger: logger)
     let nodeFailures = NodeFailureReconciler(
-      client: client, namespace: options.namespace, metrics: metrics, manager: manager)
+      marking, options: options, client: client, metrics: metrics, manager: manager)
     manager.add(services: nodeFailures.services)
     manager.add(nodeFailures, name: "deadNodes")
     // If either service ends, the group stops the other one and throws.

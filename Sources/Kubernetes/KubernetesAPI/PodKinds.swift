@@ -259,6 +259,18 @@ package struct Volume: Codable, Sendable, Hashable {
   package var secret: SecretSource?
   package var configMap: ConfigMapSource?
   package var emptyDir: JSONValue?
+  private var projected: OtherSource?
+  private var downwardAPI: OtherSource?
+  private var image: OtherSource?
+
+  /// Whether the volume can hold data that outlives its Pod, as a PersistentVolumeClaim or a host path does.
+  package var mayBePersistent: Bool {
+    secret == nil && configMap == nil && emptyDir == nil && projected == nil && downwardAPI == nil
+      && image == nil
+  }
+
+  /// A source of which only the presence matters.
+  private struct OtherSource: Codable, Sendable, Hashable {}
 
   package struct SecretSource: Codable, Sendable, Hashable {
     package var secretName: String?

@@ -45,6 +45,12 @@ struct InstallationClient: InstallationCluster, Sendable {
     try await client.list(DaemonSet.self, namespace: environment.namespace).items
   }
 
+  func resourceQuotas() async throws -> [JSONValue] {
+    let kind = ResourceKind(
+      group: "", version: "v1", kind: "ResourceQuota", plural: "resourcequotas")
+    return try await client.list(kind, namespace: environment.namespace).items
+  }
+
   func frrConfigurations(in namespace: String) async throws -> [FRRConfiguration] {
     try await client.unlessAbsent(FRRConfiguration.resource) {
       try await client.listSeparately(FRRConfiguration.self, namespace: namespace).objects

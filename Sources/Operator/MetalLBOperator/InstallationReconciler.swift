@@ -111,6 +111,7 @@ final class InstallationReconciler: SingletonReconciler {
         change.old?.frrRejection != change.new?.frrRejection
           || change.old?.contestedServices ?? [] != change.new?.contestedServices ?? []
           || change.old?.hostRulesFailure != change.new?.hostRulesFailure
+          || change.old?.failover?.dataPlane != change.new?.failover?.dataPlane
           || change.old?.isReleased != change.new?.isReleased
       }.optional,
       platformScanner.watch.optional,

@@ -15,6 +15,8 @@ package protocol InstallationCluster {
   func nodeLabels() async throws -> [[String: String]]
   /// Returns all DaemonSets in the operator's namespace.
   func daemonSets() async throws -> [DaemonSet]
+  /// Returns the ResourceQuotas in the operator's namespace.
+  func resourceQuotas() async throws -> [JSONValue]
   func frrConfigurations(in namespace: String) async throws -> [FRRConfiguration]
   /// Returns the current owner for cluster-scoped objects.
   func clusterOwner() async throws -> OwnerReference?

@@ -49,9 +49,6 @@ extension Reconciliation {
     let explained = progress.addingCauses(
       invalidObjects + diagnosis.causes + diagnosis.unreadyNodes.map { "node \($0) is not ready" })
     let problem = try await installationProblem(of: rollout)
-    let inactiveOption = NodeFailure.unsupportedReason(for: rollout.input).map {
-      MetalLBValidation.Warning(reason: .nodeFailureUnavailable, message: $0)
-    }
     let areSpeakersUpdated = progress.isRolledOut || !metalLB.runsSpeakers
     try await removeUnusedFRRConfigurations(
       for: metalLB, backend: backend,
@@ -71,17 +68,20 @@ extension Reconciliation {
       metalLB, rollout: explained,
       problem: problems.first { $0.effect != .unrelatedToRollout } ?? problems.first,
       fieldWarnings: MetalLBValidation.warnings(about: metalLB, backend: backend)
-        + [inactiveOption].compactMap(\.self),
+        + [rollout.input.podMarkingWarning].compactMap(\.self),
       isUpdated: progress.isRolledOut && rollout.nameConflicts.allSatisfy(\.isOptional))
 
     // Poll, because the operator gets no event when an image is pulled, a Pod is rejected, a missing CRD is
-    // installed, or another application's object is deleted.
+    // installed, a quota or a permission changes, or another application's object is deleted.
     if rollout.imagePull != .finished { requeue(after: shortPollInterval) }
     if !progress.isRolledOut || diagnosis.needsPolling || nameConflict != nil {
       requeue(after: pollInterval)
     }
-    let isKindMissing = !rollout.unknownKinds.isEmpty || inactiveOption != nil
-    if isKindMissing || conflict != nil { requeue(after: .seconds(60)) }
+    let awaitsMarking = [.noAdmissionPolicies, .rejected, .quota].contains(
+      rollout.input.podMarkingObstacle)
+    if !rollout.unknownKinds.isEmpty || awaitsMarking || conflict != nil {
+      requeue(after: .seconds(60))
+    }
   }
 
   /// Returns the combined rollout state of the workloads.

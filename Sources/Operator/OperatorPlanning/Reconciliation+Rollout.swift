@@ -38,6 +38,10 @@ extension Reconciliation {
       input.clusterScopedOwner = owner
       rendered = try Workloads.render(input)
     }
+    if let obstacle = try await podMarkingObstacle(for: input, rendered: rendered) {
+      input.observedPodMarkingObstacle = obstacle
+      rendered = try Workloads.render(input)
+    }
     let nameConflicts = try await nameConflicts(of: rendered)
     var rollout = Rollout(input: input, imagePull: pull.progress, nameConflicts: nameConflicts)
     guard nameConflicts.allSatisfy(\.isOptional) else { return rollout }
@@ -108,6 +112,7 @@ extension Reconciliation {
     input.supportsAdmissionPolicies = snapshot.unservedKinds.isDisjoint(with: [
       NodeFailure.policy, NodeFailure.policyBinding,
     ])
+    input.needsPodMarking = needsPodMarking
     if info.platform == .openshift, metalLB.runsSpeakers {
       input.managesSCC = try await mayReadSCC()
     }
@@ -216,10 +221,11 @@ extension Reconciliation {
     }.sorted { $0.key.name < $1.key.name }
     for kind in OwnedKinds.all(on: snapshot.cluster.platform) {
       for (key, object) in obsolete where key.resource == kind {
+        if isPermission(key), kind != ClusterRoleBinding.resource, !isPermissionRevoked { continue }
         do {
           try await write(.prune(object), to: key)
         } catch let error as KubernetesError
-          where error.isRBACDenied && kind.group == NodeFailure.policy.group
+          where error.isRBACDenied && NodeFailure.kinds.contains(kind)
         {
           // The permissions name each policy, so after a rollback they do not cover a later version's policies.
           skippedWrites[key] = error.description

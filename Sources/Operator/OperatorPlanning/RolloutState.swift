@@ -1,4 +1,5 @@
 import KubernetesAPI
+import MetalLBAPI
 
 /// Whether the latest version of the workloads has been rolled out.
 package enum RolloutState: Sendable, Hashable {
@@ -74,7 +75,10 @@ extension RolloutState.Workload {
     let (ready, updated) = (status.readyReplicas ?? 0, status.updatedReplicas ?? 0)
     // The ready count includes old Pods, which keep running until their replacements are ready.
     let old = (status.replicas ?? 0) - updated
-    if ready == desired, updated == desired, old <= 0 { return nil }
+    // The second controller only marks Pods if the first one's node fails.
+    let needed =
+      PodMarking(controller: deployment) == nil ? desired...desired : min(desired, 1)...desired
+    if needed.contains(ready), needed.contains(updated), old <= 0 { return nil }
     return ": \(ready)/\(desired) Pods ready, \(updated) up to date"
       + (old > 0 ? ", \(old) waiting to be replaced" : "")
   }

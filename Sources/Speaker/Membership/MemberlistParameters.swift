@@ -61,6 +61,15 @@ package struct MemberlistParameters: Hashable, Sendable {
     probeInterval > .zero ? probeInterval * (suspicionMultiplier + 1) : .seconds(365 * 86_400)
   }
 
+  /// Returns the time within which the members detect a crash. Gossip alone needs a few rounds until one member probes the
+  /// node and others confirm the suspicion.
+  package func crashDetectionTime(memberCount: Int, usesKernelProbes: Bool) -> Duration {
+    let suspicion = suspicionTimeout(
+      multiplier: suspicionMultiplier, memberCount: memberCount, probeInterval: probeInterval)
+    let gossip = max(suspicion + probeInterval * 5, gossipDetectionTime)
+    return usesKernelProbes ? min(gossip, unreachableTimeout + .seconds(1)) : gossip
+  }
+
   var isSlowerThanDefault: Bool { gossipDetectionTime > Self.lan.gossipDetectionTime }
 
   /// Keeps kernel probes from overriding gossip timing that was chosen to tolerate longer outages.

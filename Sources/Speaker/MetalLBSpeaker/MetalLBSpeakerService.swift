@@ -141,7 +141,8 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       recorder: recorder)
     let nodeState = NodeStateReconciler(
       manager: manager, options: options, client: client,
-      informers: informers, core: core, layer2: layer2, bgp: bgp, nodeRules: nodeRules,
+      informers: informers, core: core, layer2: layer2, bgp: bgp, gossip: gossip,
+      nodeRules: nodeRules,
       stateWriter: stateWriter)
     let configuration = ConfigurationReconciler(
       manager: manager, options: options, core: core, informers: informers,

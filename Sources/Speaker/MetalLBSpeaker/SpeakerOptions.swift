@@ -39,8 +39,6 @@ package struct SpeakerOptions: Sendable, Hashable {
   package var bgpType = BGPType.native
   /// `METALLB_BFD_SCHEDULING=Realtime`: run the BFD thread with real-time priority. Requires SYS_NICE.
   package var runsBFDInRealTime = false
-  /// `METALLB_FAILED_NODE_PODS=MarkNotReady`: report dead nodes to the controller.
-  package var reportsDeadNodes = false
   /// `METALLB_SERVICE_PROBES`: unless this is `Disabled`, probe Services through a node while a move is postponed.
   package var usesServiceProbes = true
   /// `METALLB_ICMP_REPLIES=Enabled`: announced addresses respond to ping and reject connections to closed ports. Requires

@@ -4,9 +4,6 @@ import MetalLBAPI
 ///
 /// The last report of a service proxy stays in effect while it is down, because its rules do too.
 struct DataPlaneTracker: Sendable {
-  /// How often to poll after startup.
-  enum Polling { case never, occasionally, often }
-
   private static let pollInterval = Duration.seconds(10)
   private static let restingPollInterval = Duration.seconds(300)
   /// The timeout for the first report. After a boot, the service proxy and the speaker start at the same time.
@@ -18,11 +15,11 @@ struct DataPlaneTracker: Sendable {
   /// The result of the last poll.
   private(set) var evidence: DataPlaneEvidence?
   private(set) var nextPollTime: ContinuousClock.Instant?
-  private let polling: Polling
+  private let pollsOften: Bool
   private var lastReported: DataPlane?
   private var startTime: ContinuousClock.Instant?
 
-  init(polling: Polling) { self.polling = polling }
+  init(pollsOften: Bool) { self.pollsOften = pollsOften }
 
   /// The best guess, also while ``current`` is nil.
   var latest: DataPlane { evidence?.dataPlane(lastReported: lastReported) ?? .unknown }
@@ -57,12 +54,7 @@ struct DataPlaneTracker: Sendable {
     // A busy kube-proxy can miss the timeout for its configuration, and the bypass is inactive until then.
     let awaitsMark =
       masqueradeMark == nil && new.kubeProxyMode != nil && new.kubeProxyConfiguration == nil
-    nextPollTime =
-      switch polling {
-      case .never: nil
-      case .occasionally where !awaitsMark:
-        now + min(max(age, Self.startupTimeout), Self.restingPollInterval)
-      case .occasionally, .often: now + Self.pollInterval
-      }
+    let restingInterval = min(max(age, Self.startupTimeout), Self.restingPollInterval)
+    nextPollTime = now + (pollsOften || awaitsMark ? Self.pollInterval : restingInterval)
   }
 }

@@ -109,10 +109,10 @@ extension InactiveReason: CustomStringConvertible {
     case .unsupportedDataPlane:
       "this feature requires OVN-Kubernetes, or kube-proxy in nftables or iptables mode with its metrics on the node's port 10249, and neither was detected"
     case .noKubeProxy:
-      "this feature requires kube-proxy with its metrics on the node's port 10249: with another service proxy, set spec.extensions.failover.failedNodePods to MarkNotReady"
+      "this feature requires kube-proxy with its metrics on the node's port 10249"
     case .unknownMasqueradeMark: "kube-proxy's page /configz does not show its masquerade bit"
     case .proxyWithoutTraffic:
-      "Cilium seems to handle Services in place of kube-proxy: set spec.extensions.failover.failedNodePods to MarkNotReady"
+      "Cilium seems to handle Services in place of kube-proxy"
     case .noGossip: "gossip (memberlist) is disabled"
     case .upstreamSpeakers: "upstream MetalLB speakers are running"
     case .noKernelProbes:

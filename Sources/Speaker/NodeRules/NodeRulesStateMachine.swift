@@ -93,15 +93,11 @@ package struct NodeRulesStateMachine: Sendable {
     case ready
     case statusChanged(NodeFeature, FeatureStatus)
     case warningsChanged([ConfigurationWarning])
+    /// The data plane and the state of the bypass. Each is nil while it is not known.
+    case failoverChanged(FailoverReport)
     /// The bypass now avoids the Pods of these nodes, for this many ports.
     case bypassChanged(nodes: [String], portCount: Int)
   }
-
-  /// How long the sessions of a failed node wait for its return, from the time at which the failure was detected.
-  ///
-  /// Linux retransmits a segment about 3, 7, 13 and 27 s after the first loss. Detection takes up to 4 s, so the wait
-  /// ends just before the third of these.
-  package static let patience = Duration.seconds(8)
 
   private let settings: Settings
   private var inheritance: Inheritance
@@ -124,14 +120,12 @@ package struct NodeRulesStateMachine: Sendable {
   private var statuses: [NodeFeature: FeatureStatus] = [:]
   private var handoverStatus: HandoverStatus?
   private var warnings: [ConfigurationWarning] = []
+  private var failover = FailoverReport()
   private var isReady = false
 
   package init(_ settings: Settings, inheriting inheritance: Inheritance) {
     (self.settings, self.inheritance) = (settings, inheritance)
-    let isUsed = inheritance.isPermitted && !settings.features.isEmpty
-    dataPlane = DataPlaneTracker(
-      polling: settings.features.contains(where: \.isOptIn)
-        ? .often : isUsed ? .occasionally : .never)
+    dataPlane = DataPlaneTracker(pollsOften: settings.features.contains(where: \.isOptIn))
     for feature in settings.features {
       let mayExist = feature == .handover ? inheritance.hasHandoverTables : inheritance.isPermitted
       tables[feature] = TableLifecycle(feature, mayExist: mayExist)
@@ -289,9 +283,7 @@ package struct NodeRulesStateMachine: Sendable {
       guard overview.cluster.extensions.contains(.gracefulRestart) else { return .noKernelProbes }
       // An anti-spoofing filter gives the same evidence, so the rules are still written. They cannot harm traffic that
       // never meets them.
-      let isReplaced =
-        dataPlane.evidence?.hasCiliumInterface == true && handover?.receivesNoProbes == true
-      return isReplaced ? .proxyWithoutTraffic : nil
+      return serviceProxy == .cilium ? .proxyWithoutTraffic : nil
     case .ping: return ping?.rejectsClosedPorts == false ? .pingOnly : nil
     case .returnPaths: return nil
     }
@@ -317,9 +309,29 @@ package struct NodeRulesStateMachine: Sendable {
       isReady = true
       effects.append(.ready)
     }
+    let report = FailoverReport(dataPlane: serviceProxy, bypass: bypassState)
+    if exchange(&failover, with: report) != report { effects.append(.failoverChanged(report)) }
     let current = currentWarnings
     if exchange(&warnings, with: current) != current { effects.append(.warningsChanged(current)) }
     return effects
+  }
+
+  /// The software that handles the Services' traffic, or nil while that is open. Cilium can take all of it from a kube-proxy
+  /// that still runs, which only handover's probes reveal.
+  private var serviceProxy: DataPlane? {
+    guard dataPlane.current?.isKubeProxy == true, dataPlane.evidence?.hasCiliumInterface == true,
+      [.active, .inactive(.starting)].contains(statuses[.handover])
+    else { return dataPlane.current }
+    return handover?.receivesProbes.flatMap { $0 ? dataPlane.current : .cilium }
+  }
+
+  private var bypassState: FailoverReport.BypassState? {
+    switch statuses[.bypass] {
+    case nil: .disabled
+    case .active: .active
+    case .inactive(.starting): nil
+    case .inactive(let reason): .init(rawValue: reason.name)
+    }
   }
 
   private var currentWarnings: [ConfigurationWarning] {

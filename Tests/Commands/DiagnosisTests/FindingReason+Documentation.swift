@@ -24,6 +24,7 @@ extension FindingReason {
     case .quarantined: "The address is excluded from allocation because another host uses it."
     case .noPodSelected: "The selector of the Service matches no Pod."
     case .noReadyEndpoints: "The Service has no ready endpoints."
+    case .nodeFailed: "The speakers have lost a node that has endpoints or routes of the Service."
     case .endpointWithoutNode: "With the `Local` traffic policy, an endpoint has no `nodeName`."
     case .noTargetPort:
       "No endpoint exposes a port of the Service, or no container declares its target."

@@ -14,17 +14,14 @@ import Testing
     return report.problems.filter { $0.reason == .inactiveOption }.map(\.message)
   }
 
-  @Test(
-    arguments: [(3, false, nil), (2, false, "fewer than three"), (3, true, "upstream")]
-      as [(Int, Bool, String?)])
-  func `MarkNotReady is reported if it is inactive`(count: Int, hasUpstream: Bool, cause: String?) {
+  @Test(arguments: [false, true])
+  func `MarkNotReady is reported as inactive next to an upstream speaker`(hasUpstream: Bool) {
     var shop = ShopCluster()
     shop.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())
     shop.metalLB?.spec?.extensions = .init(failover: .init(failedNodePods: .markNotReady))
-    shop.speakers.removeLast(3 - count)
     shop.upstreamNodes = hasUpstream ? ["worker-1"] : []
-    let messages = inactiveOptions(in: shop)
-    #expect(messages.map { $0.contains(cause ?? "") } == (cause == nil ? [] : [true]))
+    #expect(
+      inactiveOptions(in: shop).map { $0.contains("upstream") } == (hasUpstream ? [true] : []))
   }
 
   @Test(arguments: [false, true])

@@ -23,6 +23,10 @@ extension OutputSchema {
       ("pools", .list(.object(pool)), "The valid pools."),
       ("nodes", .list(.object(node)), "The nodes."),
       ("services", .object(serviceCounts), "The number of Services in each state."),
+      (
+        "failover", .list(.object(forecast)),
+        "The cost of a crash for Services with the policy `Cluster` and replicas on several nodes."
+      ),
       ("problems", .list(.object(problem)), "The failures, followed by the warnings."),
       (
         "unreadable", .list(.string),
@@ -97,6 +101,7 @@ extension OutputSchema {
         "Whether each node could announce the Service in layer 2 mode."
       ),
       ("peers", .list(.object(session)), "The BGP sessions that concern the Service."),
+      ("failover", .object(forecast), "The cost of a crash. Omitted if a check has failed."),
       (
         "unreadable", .list(.string),
         "The resources that could not be read, and the requests that failed."

@@ -1,4 +1,5 @@
 import Announcement
+import FailoverForecasting
 import MetalLBAPI
 import ServiceAssignment
 
@@ -10,7 +11,7 @@ import ServiceAssignment
 /// The objects that appear inside the output of the commands.
 extension OutputSchema {
   static let nestedObjects = [
-    addressChange, check, component, drainMove, historyEntry, migrationMove, nextStep,
+    addressChange, check, component, drainMove, forecast, historyEntry, migrationMove, nextStep,
     nodeEvaluation, poolEvaluation, problem, prunedField, rebalanceMove, restriction,
     retainedAddress, serviceCounts, serviceName, session, sessionError,
   ]
@@ -24,6 +25,24 @@ extension OutputSchema {
       ("ready", .integer, "The number of ready Pods."),
       ("desired", .integer, "The desired number of Pods."),
       ("version", .string, "The tag or the abbreviated digest of the image."),
+    ])
+
+  static let forecast: Self = Self(
+    "Failover forecast",
+    "The time for which new connections would fail after the crash of one node.",
+    rowKeys: ForecastRow.keys,
+    [
+      (
+        "traffic", .values(of: FailoverModel.Traffic.self),
+        "The kind of traffic, in the output of `status`. `internal` stands for cluster IPs."
+      ),
+      ("seconds", .integer, "An upper bound. Omitted if the time is unknown or has no bound."),
+      (
+        "limit", .values(of: FailoverForecast.Limit.self),
+        "The [step that takes longest](forecast.md)."
+      ),
+      ("cause", .string, "The reason for the time."),
+      ("remedy", .string, "The one change that would shorten the time."),
     ])
 
   static let serviceCounts: Self = Self(

@@ -171,6 +171,20 @@ struct ShopCluster {
     lastTransitionTime: Timestamp(seconds: 1_800_000_000), reason: "Supported", message: "supported"
   )
 
+  static let kubeProxyReport = FailoverReport(
+    dataPlane: .kubeProxyNftables, bypass: .active, detectionSeconds: 4)
+
+  /// Gives each speaker a state with this report.
+  mutating func reportFailover(_ report: FailoverReport = kubeProxyReport, deadNodes: [String] = [])
+  {
+    configurationStates = nodes.map(\.metadata.name).map { node in
+      var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-\(node)"), status: .init())
+      state.status?.extensions = .init(deadNodes: deadNodes.contains(node) ? nil : deadNodes)
+      state.status?.extensions?.failover = report
+      return state
+    }
+  }
+
   mutating func runUpstreamSpeakers() { upstreamNodes = Set(nodes.map(\.metadata.name)) }
 
   /// Gives the nodes the addresses `PREFIX.1`, `PREFIX.2` and so on.

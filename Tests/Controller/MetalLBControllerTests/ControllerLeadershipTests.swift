@@ -213,7 +213,7 @@ import Timekeeping
       try await createDeployment(replicas: 2, in: harness)
       let options = harness.options {
         $0.deploymentName = "controller"
-        $0.marksDeadNodePods = marksDeadNodePods
+        $0.podMarking = marksDeadNodePods ? .allServices : nil
       }
       await #expect(throws: LeaderElectionError.self) {
         try await harness.withController(options, as: account) {

@@ -12,7 +12,7 @@ import Timekeeping
 @Suite(.timeLimit(.minutes(3))) struct NodeFailureReconcilerTests {
   private func createPod(
     _ name: String, on node: String, controller: String? = "ReplicaSet",
-    annotations: [String: String] = [:], _ harness: ControllerHarness
+    annotations: [String: String] = [:], volume: JSONValue? = nil, _ harness: ControllerHarness
   ) async throws -> EndpointSlice.Endpoint {
     var metadata = ObjectMeta(name: name, namespace: harness.cluster.namespace)
     metadata.annotations = annotations
@@ -24,7 +24,9 @@ import Timekeeping
     var spec = PodSpec()
     spec.nodeName = node
     spec.containers = [Container(name: "web", image: "example.org/web:1")]
-    let pod = try await harness.client.create(Pod(metadata: metadata, spec: spec))
+    var value = try Pod(metadata: metadata, spec: spec).jsonValue()
+    value[path: ["spec", "volumes"]] = volume.map { [$0] }
+    let pod = try await harness.client.create(value, Pod.resource).decode(Pod.self)
     try await markReady(name, harness)
     var endpoint = EndpointSlice.Endpoint(
       addresses: ["10.0.0.1"], conditions: .init(ready: true), nodeName: node)
@@ -89,7 +91,7 @@ import Timekeeping
         name: "web", namespace: namespace, labels: [EndpointSlice.serviceNameLabel: "web"])
       _ = try await harness.client.create(
         EndpointSlice(metadata: metadata, addressType: "IPv4", endpoints: endpoints))
-      try await harness.withController(harness.options { $0.marksDeadNodePods = true }) {
+      try await harness.withController(harness.options { $0.podMarking = .allServices }) {
         try await harness.createPool("gold", ["203.0.113.1"])
         try await harness.createService("started")
         _ = try await harness.waitForEvent("IPAllocated", on: "started")
@@ -103,6 +105,67 @@ import Timekeeping
           try await reportDeadNodes([], by: ["w2", "w3", "w4"], in: harness)
         }
         Issue.record("three of four speakers are a majority")
+      }
+    }
+  }
+
+  @Test
+  func `The automatic form marks only stateless Pods behind our Services with the policy Cluster`()
+    async throws
+  {
+    try await withHarness(nodes: ["w1", "w2", "w3"]) { harness in
+      let namespace = harness.cluster.namespace
+      for node in ["w1", "w2", "w3"] {
+        let labels = [StatusLabel.componentType: "speaker"]
+        _ = try await harness.client.create(
+          ConfigurationState(
+            metadata: ObjectMeta(name: "speaker-\(node)", namespace: namespace, labels: labels)))
+      }
+      let healthy = try await createPod("healthy", on: "w2", harness)
+      let volumes: [String: JSONValue] = [
+        "claim": ["name": "data", "persistentVolumeClaim": ["claimName": "data"]],
+        "host": ["name": "data", "hostPath": ["path": "/data"]],
+        "web": ["name": "data", "emptyDir": [:]],
+      ]
+      let spared = ["claim", "host", "internal", "local", "other-class", "pending"]
+      for name in spared + ["web", "dns"] {
+        try await harness.createService(name) { service in
+          if name == "local" { service.spec?.externalTrafficPolicy = .local }
+          if name == "other-class" { service.spec?.loadBalancerClass = "example.org/other" }
+          if name == "pending" { service.metadata.annotations["metallb.io/address-pool"] = "none" }
+          if name == "internal" {
+            service.spec?.type = "ClusterIP"
+            service.spec?.loadBalancerClass = nil
+          }
+        }
+        let endpoint = try await createPod(name, on: "w1", volume: volumes[name], harness)
+        _ = try await harness.client.create(
+          EndpointSlice(
+            metadata: ObjectMeta(
+              name: name, namespace: namespace, labels: [EndpointSlice.serviceNameLabel: name]),
+            addressType: "IPv4", endpoints: [endpoint, healthy],
+            ports: [.init(name: "", port: 53, protocol: name == "dns" ? "UDP" : "TCP")]))
+      }
+      try await harness.withController(harness.options { $0.podMarking = .automatic }) {
+        try await harness.createPool("gold", ["203.0.113.0/28"])
+        for name in ["claim", "host", "local", "web", "dns"] {
+          _ = try await harness.waitForEvent("IPAllocated", on: name)
+        }
+        // Reports made before the reconciler has synced are ignored, so repeat them.
+        var start = ContinuousClock.now
+        for _ in 0..<3 {
+          start = .now
+          try await reportDeadNodes(["w1"], by: ["w2", "w3"], in: harness)
+          if try await becomesNotReady("web", withinSeconds: 20, in: harness) { break }
+          try await reportDeadNodes([], by: ["w2", "w3"], in: harness)
+        }
+        #expect(try await becomesNotReady("dns", withinSeconds: 30, in: harness))
+        #expect(.now - start >= FailoverReport.patience)
+        let pods = try await harness.client.list(Pod.self, namespace: namespace).items
+        #expect(pods.filter { !$0.isReady }.map(\.metadata.name) == ["dns", "web"])
+        let event = try await harness.waitForEvent("NodeFailure", on: "web")
+        #expect(
+          ["metallb.io/keep-ready", "Keep"].allSatisfy { event.message?.contains($0) == true })
       }
     }
   }
@@ -153,7 +216,7 @@ import Timekeeping
               labels: [EndpointSlice.serviceNameLabel: service]),
             addressType: "IPv4", endpoints: endpoints))
       }
-      try await harness.withController(harness.options { $0.marksDeadNodePods = true }) {
+      try await harness.withController(harness.options { $0.podMarking = .allServices }) {
         [spares] in
         try await harness.createPool("gold", ["203.0.113.1"])
         try await harness.createService("started")

@@ -32,7 +32,7 @@ import Testing
     ),
     (
       "metallb.io/keep-ready", "on Pods",
-      "Set this to `\"true\"` to exempt a Pod from [`failedNodePods: MarkNotReady`](../operations/failover.md#stop-using-the-pods-of-a-failed-node)."
+      "Set this to `\"true\"` to keep a Pod from being [marked as not ready](../operations/failover.md#stop-using-the-pods-of-a-failed-node) when its node fails."
     ),
   ]
 
@@ -92,6 +92,10 @@ import Testing
     (
       "metallb.io/net-bind-service-rejected", "on the speaker DaemonSet",
       "Records why the API server rejected the `NET_BIND_SERVICE` capability of the speakers."
+    ),
+    (
+      "metallb.io/marking-inactive", "on the controller's Deployment",
+      "Records [why the Pods of failed nodes are not marked](forecast.md#why-pods-are-not-marked) as not ready."
     ),
     (
       "metallb.io/priority-class-rejected", "on the operator's DaemonSets and Deployments",

@@ -184,7 +184,7 @@ import Testing
     page.add("## Pod conditions")
     page.add(
       """
-      With `failedNodePods: MarkNotReady`, the controller sets the `Ready` condition of a Service's replicas on a failed node to `False`, \
+      If it marks the Pods of failed nodes, the controller sets the `Ready` condition of a Service's replicas on such a node to `False`, \
       with the reason `NodeFailure`. See [Failover](../operations/failover.md).
       """)
   }

@@ -52,8 +52,12 @@ import Testing
         counter(
           "floating_ip_calls_total", "result",
           note: "The result is `accepted`, `outdated`, or `failed`."),
-        counter(
-          "node_failure_pods_total", note: "This happens only with `failedNodePods: MarkNotReady`."),
+        counter("node_failure_pods_total"),
+        gauge(
+          "failover_forecast_seconds", "traffic", "limit",
+          note:
+            "The leader exports the [forecasts](forecast.md) of `metallb status`. An unknown time has no series, and one without a bound is `+Inf`."
+        ),
       ]
     ),
     (

@@ -114,7 +114,7 @@ enum ReasonDescriptions {
     case .nodeFailure:
       (
         .service, "Warning",
-        "The controller marked the Service's Pods on a failed node as not ready. This happens only with `failedNodePods: MarkNotReady`."
+        "The controller marked the Service's Pods on a failed node as not ready. The message explains how to opt out."
       )
     case .floatingIPMoved:
       (
@@ -408,7 +408,7 @@ enum ReasonDescriptions {
     case .nodeFailureUnavailable:
       (
         .platformSupported,
-        "`failedNodePods: MarkNotReady` has no effect, because it requires Kubernetes 1.30 or later and does not work with the upstream controller image."
+        "`failedNodePods: MarkNotReady` has no effect. The message gives the [reason](forecast.md#why-pods-are-not-marked)."
       )
     case .kubernetesTooOld:
       (.platformSupported, "The Kubernetes version is older than the oldest supported version.")

@@ -13,7 +13,7 @@ import Testing
 final class PlanFixture {
   enum Read: Equatable {
     case object(ObjectKey)
-    case pods, node, nodeLabels, daemonSets, frrConfigurations, clusterOwner
+    case pods, node, nodeLabels, daemonSets, quotas, frrConfigurations, clusterOwner
     case admission(JSONValue)
     case dryRun(ObjectKey)
   }
@@ -28,7 +28,12 @@ final class PlanFixture {
   var unservedKinds: Set<ResourceKind> = []
   var objects: [ObjectKey: LiveObject] = [:]
   var pods: [Pod] = []
+  var quotas: [JSONValue] = []
+  /// The kinds that the operator may not list.
+  var forbiddenKinds: Set<ResourceKind> = []
   var unreadyNodes: Set<String> = []
+  /// The number of Pods that ``setStatus(of:_:)`` reports for a DaemonSet.
+  var nodeCount: JSONValue = 2
   /// The labels of each node.
   var nodes: [[String: String]] = []
   var configurationStates: [ConfigurationState] = []
@@ -71,7 +76,12 @@ final class PlanFixture {
     snapshot.platformInfo = platformInfo
     snapshot.speakerReports = SpeakerReports(states: configurationStates)
     for kind in unservedKinds { snapshot.availability[kind] = .notInstalled }
-    for key in objects.keys { try snapshot.setObject(ownedObject(key), for: key) }
+    for kind in forbiddenKinds {
+      snapshot.availability[kind] = .rejected(KubernetesError(.forbidden, detail: ""))
+    }
+    for key in objects.keys where !forbiddenKinds.contains(key.resource) {
+      try snapshot.setObject(ownedObject(key), for: key)
+    }
     return snapshot
   }
 
@@ -145,6 +155,11 @@ extension PlanFixture: InstallationCluster {
   func daemonSets() throws -> [DaemonSet] {
     try record(.daemonSets)
     return try list(in: Self.namespace)
+  }
+
+  func resourceQuotas() throws -> [JSONValue] {
+    try record(.quotas)
+    return quotas
   }
 
   func frrConfigurations(in namespace: String) throws -> [FRRConfiguration] {
@@ -261,7 +276,7 @@ extension PlanFixture {
     try await reconcile()
   }
 
-  /// Sets the status of a workload to that of a finished rollout on two nodes, except for the given fields.
+  /// Sets the status of a workload to that of a finished rollout, except for the given fields.
   func setStatus(of name: String, _ fields: JSONObject = [:]) throws {
     let key = try #require(workloads.first { $0.name.name == name })
     let replicas = objects[key]?.value[path: ["spec", "replicas"]] ?? 1
@@ -270,8 +285,9 @@ extension PlanFixture {
     ]
     if key.resource == DaemonSet.resource {
       status = [
-        "desiredNumberScheduled": 2, "currentNumberScheduled": 2, "numberReady": 2,
-        "updatedNumberScheduled": 2, "numberMisscheduled": 0,
+        "desiredNumberScheduled": nodeCount, "currentNumberScheduled": nodeCount,
+        "numberReady": nodeCount,
+        "updatedNumberScheduled": nodeCount, "numberMisscheduled": 0,
       ]
     }
     status["observedGeneration"] = objects[key]?.metadata.generation.map(JSONValue.integer)

@@ -12,7 +12,7 @@ import Testing
 
   /// Installs MetalLB with as many kinds of objects as possible.
   private func installEverything() async throws {
-    fixture.platform = .openshift
+    (fixture.platform, fixture.nodeCount) = (.openshift, 3)
     fixture.metalLB?.spec = .init()
     fixture.metalLB?.spec?.extensions = .init(failover: .init(failedNodePods: .markNotReady))
     try fixture.addFRRConfigurations()

@@ -166,8 +166,8 @@ import Testing
     var input = try Self.input {
       $0.extensions = .init(failover: .init(failedNodePods: .markNotReady))
     }
-    #expect(NodeFailure.unsupportedReason(for: plain) == nil)
-    #expect(NodeFailure.unsupportedReason(for: input) == nil)
+    #expect(plain.podMarkingWarning == nil)
+    #expect(input.podMarkingWarning == nil)
     let kinds = try Workloads.render(input).map(\.resource.kind)
     #expect(
       kinds.filter { $0.contains("Policy") || $0.contains("Role") } == [
@@ -175,11 +175,13 @@ import Testing
         "ClusterRoleBinding", "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding",
       ])
     (input.supportsAdmissionPolicies, plain.supportsAdmissionPolicies) = (false, false)
-    #expect(NodeFailure.unsupportedReason(for: input)?.contains("Kubernetes 1.30") == true)
-    #expect(try Workloads.render(input).map(\.value) == Workloads.render(plain).map(\.value))
+    #expect(input.podMarkingWarning?.message.contains("Kubernetes 1.30") == true)
+    #expect(
+      try Workloads.render(input).map { $0.value["spec"] }
+        == Workloads.render(plain).map { $0.value["spec"] })
     input.supportsAdmissionPolicies = true
     input.environment.images.areUpstreamImages = true
-    #expect(NodeFailure.unsupportedReason(for: input)?.contains("upstream") == true)
+    #expect(input.podMarkingWarning?.message.contains("upstream") == true)
     #expect(try !Workloads.render(input).contains { $0.resource.kind == "ClusterRoleBinding" })
   }
 

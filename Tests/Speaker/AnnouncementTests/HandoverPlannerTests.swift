@@ -135,9 +135,9 @@ import Testing
     peers.update(["a": node(first, .dead), "b": node(second)], now: start)
     peers.update([:], now: start + .seconds(1))
     #expect(peers.all.mapValues(\.isSilent) == ["a": true, "b": true])
-    peers.update([:], now: start + NodeRulesStateMachine.patience)
+    peers.update([:], now: start + FailoverReport.patience)
     #expect(peers.all.mapValues(\.isSilent) == ["b": true])
-    peers.update(["b": node(second)], now: start + NodeRulesStateMachine.patience)
+    peers.update(["b": node(second)], now: start + FailoverReport.patience)
     #expect(peers.all.mapValues(\.isSilent) == ["b": false])
     #expect(peers.rejoinCount == 1)
   }

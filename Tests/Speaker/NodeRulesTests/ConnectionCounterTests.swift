@@ -16,7 +16,9 @@ import Testing
     return NodeInterface(name: name, kind: kind, addresses: addresses ?? [])
   }
 
-  private let (web, mail, client) = (address(0x0a00_0064), address(0x0a00_0065), address(3))
+  private let web = address(0x0a00_0064)
+  private let mail = address(0x0a00_0065)
+  private let client = address(3)
   private let interfaces = [
     interface("br0", "bridge", 0x0a00_0001), interface("eth1", nil, 0x0a01_0001),
     interface("eth2", "veth", 0x0a02_0001), interface("cni0", "bridge", 0x0af4_0001),

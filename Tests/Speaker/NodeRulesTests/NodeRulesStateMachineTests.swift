@@ -19,6 +19,8 @@ import Testing
     var canReject = true
     var statuses: [NodeFeature: FeatureStatus] = [:]
     var warnings: [String] = []
+    var hasCiliumInterface = false
+    var reports: [FailoverReport] = []
     var writes: [(feature: NodeFeature, time: ContinuousClock.Instant)] = []
     var passCount = 0
 
@@ -66,11 +68,13 @@ import Testing
           (evidence.kubeProxyMode, evidence.kubeProxyConfiguration) = (
             proxyMode, proxyConfiguration
           )
+          evidence.hasCiliumInterface = hasCiliumInterface
           replies.append(.dataPlane(evidence))
         case .readInterfaces: replies.append(.interfaces([]))
         case .checkPaths: replies.append(.pathProbeCounts([:]))
         case .scanConnections: replies.append(.connections(.init(counts: [:])))
         case .statusChanged(let feature, let status): statuses[feature] = status
+        case .failoverChanged(let report): reports.append(report)
         case .warningsChanged(let new): warnings = new.map(\.message)
         default: break
         }
@@ -95,6 +99,26 @@ import Testing
     node.run(seconds: 31)
     #expect(node.reasons == reasons)
     #expect(node.warnings.count == (mode == "ipvs" ? 1 : 0))
+  }
+
+  @Test(arguments: [true, false], [[], [NodeFeature.bypass]])
+  func `Cilium is reported only if kube-proxy has never responded`(
+    isPermitted: Bool, features: Set<NodeFeature>
+  ) {
+    var node = Harness(features, isPermitted: isPermitted)
+    (node.proxyMode, node.hasCiliumInterface) = (nil, true)
+    node.start()
+    node.run(seconds: 29)
+    #expect(node.reports.allSatisfy { $0.dataPlane == nil })
+    node.run(seconds: 2)
+    let bypass: FailoverReport.BypassState =
+      features.isEmpty ? .disabled : isPermitted ? .noKubeProxy : .permissionDenied
+    #expect(node.reports.last == FailoverReport(dataPlane: .cilium, bypass: bypass))
+    for mode in ["ipvs", nil] {
+      node.proxyMode = mode
+      node.run(seconds: 600)
+      #expect(node.reports.last?.dataPlane == .kubeProxyIPVS)
+    }
   }
 
   @Test func `Without permission, nothing is written`() {

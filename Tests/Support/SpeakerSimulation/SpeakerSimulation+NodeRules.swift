@@ -137,7 +137,7 @@ extension SpeakerSimulation {
     case .statusChanged(let feature, let status): speakers[index].featureStatuses[feature] = status
     case .bypassChanged(let nodes, _):
       if isTracing { print("\(elapsed) node\(index): bypasses \(nodes)") }
-    case .ready, .warningsChanged: break
+    case .ready, .warningsChanged, .failoverChanged: break
     }
   }
 

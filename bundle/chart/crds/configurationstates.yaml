@@ -192,6 +192,36 @@ spec:
                       type: string
                   deadNodes:
                     type: array
-                    description: Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only if spec.extensions.failover.failedNodePods is "MarkNotReady" in the MetalLB resource.
+                    description: Names of the nodes that this speaker has detected as failed. Reported by speakers only.
                     items:
                       type: string
+                  failover:
+                    type: object
+                    description: Facts that determine how long clients are affected when a node crashes. "metallb status" and "metallb explain" compute their forecast from them. Reported by speakers only.
+                    properties:
+                      dataPlane:
+                        type: string
+                        description: 'Software that handles Service traffic on this speaker''s node: "KubeProxyIPTables", "KubeProxyNftables", "KubeProxyIPVS", "OVNSharedGateway", "OVNLocalGateway", "Cilium" or "Unknown".'
+                      bypass:
+                        type: string
+                        description: 'Whether this speaker can keep new connections away from the Pods of a failed node: "Active", "Disabled", or the reason why the bypass is inactive, such as "NoKubeProxy".'
+                      detectionSeconds:
+                        type: integer
+                        description: Longest time that this speaker needs to detect the crash of another node.
+                      routers:
+                        type: array
+                        description: BGP peers with which this speaker has established a session.
+                        items:
+                          type: object
+                          required:
+                          - peer
+                          properties:
+                            peer:
+                              type: string
+                              description: Name of the BGPPeer.
+                            detectionSeconds:
+                              type: integer
+                              description: Longest time that the peer needs to detect the crash of this speaker's node. Omitted if the session has neither BFD nor a hold timer.
+                            bfd:
+                              type: string
+                              description: State of BFD, "Up" or "Down". Omitted if the BGPPeer has no bfdProfile.

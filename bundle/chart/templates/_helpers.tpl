@@ -170,6 +170,7 @@ Arguments: root context, name of the workload's values. */}}
   {{- if not (kindIs "invalid" $value) -}}{{- $_ := set $pod $key $value -}}{{- end -}}
 {{- end -}}
 {{- $_ := set $pod "nodeSelector" (merge (dict) ($pod.nodeSelector | default dict) (dict "kubernetes.io/os" "linux")) -}}
+{{- $_ := set $pod "tolerations" (append ($pod.tolerations | default list) (fromJson `{"key":"node.kubernetes.io/unreachable","operator":"Exists","effect":"NoExecute","tolerationSeconds":5}`)) -}}
 {{- with $root.Values.image.architectures -}}
   {{- $requirement := dict "key" "kubernetes.io/arch" "operator" "In" "values" . -}}
   {{- $affinity := deepCopy ($pod.affinity | default dict) -}}

@@ -322,6 +322,12 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - resourcequotas
+  verbs:
+  - list
+- apiGroups:
+  - ""
+  resources:
   - namespaces
   verbs:
   - get
@@ -2270,6 +2276,11 @@ spec:
       serviceAccountName: webhook-server
       terminationGracePeriodSeconds: 10
       {{- include "metallb.placement" (list . "webhookServer") }}
+      tolerations:
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 5
       securityContext:
         runAsUser: 65534
         runAsNonRoot: true
@@ -2376,6 +2387,11 @@ spec:
       serviceAccountName: manager-account
       terminationGracePeriodSeconds: 10
       {{- include "metallb.placement" (list . "operator") }}
+      tolerations:
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 5
       securityContext:
         runAsUser: 65534
         runAsNonRoot: true

@@ -1221,7 +1221,43 @@ spec:
         description: IPv4 subnets of the network interfaces on which this speaker can announce, such as 192.0.2.0/24. For layer 2 pools, the controller assigns the network and broadcast addresses of these subnets only to Services that request them. Reported by speakers only.
       - path: extensions.deadNodes
         displayName: Dead Nodes
-        description: Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only if spec.extensions.failover.failedNodePods is "MarkNotReady" in the MetalLB resource.
+        description: Names of the nodes that this speaker has detected as failed. Reported by speakers only.
+      - path: extensions.failover
+        displayName: Failover
+        description: Facts that determine how long clients are affected when a node crashes. "metallb status" and "metallb explain" compute their forecast from them. Reported by speakers only.
+      - path: extensions.failover.dataPlane
+        displayName: Data Plane
+        description: 'Software that handles Service traffic on this speaker''s node: "KubeProxyIPTables", "KubeProxyNftables", "KubeProxyIPVS", "OVNSharedGateway", "OVNLocalGateway", "Cilium" or "Unknown".'
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.failover.bypass
+        displayName: Bypass
+        description: 'Whether this speaker can keep new connections away from the Pods of a failed node: "Active", "Disabled", or the reason why the bypass is inactive, such as "NoKubeProxy".'
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.failover.detectionSeconds
+        displayName: Detection Seconds
+        description: Longest time that this speaker needs to detect the crash of another node.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:number
+      - path: extensions.failover.routers
+        displayName: Routers
+        description: BGP peers with which this speaker has established a session.
+      - path: extensions.failover.routers[0].peer
+        displayName: Peer
+        description: Name of the BGPPeer.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.failover.routers[0].detectionSeconds
+        displayName: Detection Seconds
+        description: Longest time that the peer needs to detect the crash of this speaker's node. Omitted if the session has neither BFD nor a hold timer.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:number
+      - path: extensions.failover.routers[0].bfd
+        displayName: BFD
+        description: State of BFD, "Up" or "Down". Omitted if the BGPPeer has no bfdProfile.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
     - name: ipaddresspools.metallb.io
       version: v1beta1
       kind: IPAddressPool
@@ -1703,7 +1739,7 @@ spec:
         description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
       - path: extensions.failover
         displayName: Failover
-        description: When traffic moves away from a node, and what happens to its Pods and connections. Changing these settings restarts the speakers.
+        description: When traffic moves away from a node, and what happens to its Pods and connections. Changing any of these settings except failedNodePods restarts the speakers.
       - path: extensions.failover.detection
         displayName: Detection
         description: How quickly speakers detect a failed node. With "Standard" (the default), layer 2 addresses stay on a node through 3 seconds of silence and move within 4 seconds of a crash, or after about 6 seconds while upstream MetalLB speakers are running. With "Fast", detection takes less than 1 second, but half a second of packet loss can move addresses, and gossip traffic is about four times as high. With "GossipOnly", detection takes about 6 seconds and addresses move whenever a speaker restarts, as in upstream MetalLB.
@@ -1798,14 +1834,14 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.failover.failedNodePods
         displayName: Failed Node Pods
-        description: What happens to the Pods of a failed node. With "Keep" (the default), they remain Service endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the controller sets their Ready condition to False about 1 second after a majority of the speakers have detected the failure. It marks only the Pods of ReplicaSets and DaemonSets, unless they have the annotation metallb.io/keep-ready. "MarkNotReady" requires Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly detection.
+        description: What happens to the Pods of a failed node. With "Keep", they remain Service endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the controller sets their Ready condition to False about 1 second after a majority of the speakers have detected the failure. It marks only the Pods of ReplicaSets and DaemonSets, unless they have the annotation metallb.io/keep-ready. If omitted, Pods are marked only with OVN-Kubernetes or Cilium's kube-proxy replacement, and only if they are behind one of MetalLB's Services with the external traffic policy Cluster and have no persistent volume or host path. Marking requires Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly detection.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Keep
         - urn:alm:descriptor:com.tectonic.ui:select:MarkNotReady
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.failover.connections
         displayName: Connections
-        description: 'How speakers protect connections during a failover: "Handover" (the default) or "Reset". With "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP flows, and new connections avoid the Pods of a failed node before Kubernetes detects the failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both features off, so the speakers do not need NET_ADMIN.'
+        description: 'How speakers protect connections during a failover: "Handover" (the default) or "Reset". With "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP flows, and new connections avoid the Pods of a failed node before Kubernetes detects the failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both features off, so the speakers do not need NET_ADMIN. With "Reset", Pods are marked as not ready only if failedNodePods is "MarkNotReady".'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Handover
         - urn:alm:descriptor:com.tectonic.ui:select:Reset
@@ -2654,6 +2690,11 @@ spec:
               terminationGracePeriodSeconds: 10
               nodeSelector:
                 kubernetes.io/os: linux
+              tolerations:
+              - key: node.kubernetes.io/unreachable
+                operator: Exists
+                effect: NoExecute
+                tolerationSeconds: 5
               affinity:
                 nodeAffinity:
                   requiredDuringSchedulingIgnoredDuringExecution:
@@ -2767,6 +2808,11 @@ spec:
               terminationGracePeriodSeconds: 10
               nodeSelector:
                 kubernetes.io/os: linux
+              tolerations:
+              - key: node.kubernetes.io/unreachable
+                operator: Exists
+                effect: NoExecute
+                tolerationSeconds: 5
               affinity:
                 nodeAffinity:
                   requiredDuringSchedulingIgnoredDuringExecution:

@@ -80,6 +80,9 @@ extension FieldFilter {
               with: [
                 "quarantined": .fields("address macAddress expirationTime"),
                 "contestedServices": .fields("service manager"),
+                "failover": .fields(
+                  "dataPlane bypass detectionSeconds",
+                  with: ["routers": .fields("peer detectionSeconds bfd")]),
               ]),
           ])
       ]

@@ -35,6 +35,9 @@ package struct InstalledComponents: Sendable, Hashable {
   private(set) var speakerPlacement = PodSpec()
   /// The tolerations of the speakers, or nil if their DaemonSet is unknown.
   private(set) var speakerTolerations: [Toleration]?
+  /// The form in which the controller marks the Pods of failed nodes, and the operator's reason for leaving it off.
+  private(set) var podMarking: PodMarking?
+  private(set) var podMarkingObstacle: PodMarking.Obstacle?
   /// The Helm release that has installed the operator, if any.
   package private(set) var helmRelease: String?
   private var recordedVersion: String?
@@ -54,7 +57,12 @@ package struct InstalledComponents: Sendable, Hashable {
         recordedVersion = deployment.metadata.labels[ProductVersion.label]
         helmRelease = deployment.metadata.helmRelease
       }
-      if name == .controller { loadBalancerClass = containers.optionValue("lb-class") ?? "" }
+      if name == .controller {
+        loadBalancerClass = containers.optionValue("lb-class") ?? ""
+        podMarking = PodMarking(controller: deployment)
+        podMarkingObstacle = deployment.metadata.annotations[PodMarking.Obstacle.annotation].flatMap
+        { .init(rawValue: $0) }
+      }
       all.append(
         Component(
           name: name, readyCount: deployment.status?.readyReplicas ?? 0,

@@ -78,7 +78,7 @@ extension ClusterSnapshot {
     return Set(responses.values.flatMap(\.missingNodes)).intersection(readyNodes).filter { node in
       guard let pod = speaker(on: node), pod.metadata.deletionTimestamp == nil else { return false }
       guard !pod.isReady else { return !restarting.contains(node) }
-      // With `MarkNotReady`, the controller changes the conditions of a failed node's Pods, but not their containers.
+      // The controller may change the conditions of a failed node's Pods, but not their containers.
       return pod.status?.containerStatuses?.allSatisfy(\.ready) == true
     }
   }

@@ -66,7 +66,7 @@ package struct MoveHistory: Sendable {
 
 extension ServiceL2Status.PreviousOwner {
   /// Describes a Service's last move, for example
-  /// `3d ago from worker-1 because that node failed (up to 0.74 s of downtime)`.
+  /// `3d ago from worker-1 because that node failed (unannounced for up to 0.74 s)`.
   package func text(now: Timestamp) -> String {
     let reason =
       switch MoveCause(rawValue: cause) {
@@ -78,9 +78,9 @@ extension ServiceL2Status.PreviousOwner {
       case nil: "(\(cause))"
       }
     let text = "\(now.duration(since: moveTime).ageText) ago from \(node) \(reason)"
-    guard let maxDowntime, let downtime = Duration(goDuration: maxDowntime),
-      downtime >= .milliseconds(5)
+    guard let maxDowntime, let gap = Duration(goDuration: maxDowntime),
+      gap >= .milliseconds(5)
     else { return text }
-    return "\(text) (up to \(downtime.downtimeText) of downtime)"
+    return "\(text) (unannounced for up to \(gap.gapText))"
   }
 }

@@ -215,16 +215,14 @@ extension ClusterRules {
 
   /// Reports the failover options that the current speakers cannot provide. The operator reports other causes.
   func inactiveOptionProblems() -> [Finding] {
-    guard let metalLB = cluster.metalLB, let speakers = cluster.components?[.speaker],
+    guard let metalLB = cluster.metalLB,
       let failover = metalLB.spec?.extensions?.failover
     else { return [] }
     let upstreamSpeaker = cluster.speakerIdentities.upstreamNodes.first.map {
       "node \($0) runs an upstream speaker"
     }
-    let noMajority =
-      (1..<3).contains(speakers.desiredCount) ? "fewer than three nodes run a speaker" : nil
     var messages: [String] = []
-    if failover.failedNodePods == .markNotReady, let cause = upstreamSpeaker ?? noMajority {
+    if failover.failedNodePods == .markNotReady, let cause = upstreamSpeaker {
       messages.append(
         "spec.extensions.failover.failedNodePods is inactive, because \(cause); Services use the Pods of a failed node until Kubernetes detects the failure"
       )

@@ -63,7 +63,10 @@ extension ServiceChecker {
       }
     }
     return checks + proxyChecks(on: eligibility.peersByNode.keys.sorted())
-      + [trafficCheck(ingressNodes: eligibility.peersByNode.keys), manualRouterCheck].compactMap(
+      + [
+        trafficCheck(ingressNodes: eligibility.peersByNode.keys),
+        staleRouteCheck() ?? manualRouterCheck,
+      ].compactMap(
         \.self)
   }
 

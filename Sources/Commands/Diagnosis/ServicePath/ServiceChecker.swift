@@ -1,5 +1,6 @@
 import ClusterConfiguration
 import ClusterModel
+import FailoverForecasting
 import KubernetesAPI
 import NetworkAddresses
 
@@ -17,6 +18,7 @@ final class ServiceChecker {
   var nodeOutcomes: [(name: String, outcome: String)] = []
   var sessions: [SessionReport.Session] = []
   var isConverging = false
+  var failover: FailoverForecast?
   /// The kube-proxy findings of `status` for all nodes. They are computed when the network checks start.
   var proxyProblems: [Finding] = []
 
@@ -59,7 +61,7 @@ final class ServiceChecker {
     checks.append(addressChecker.check(commands: commands, events: service.events))
     guard !addressChecker.addresses.isEmpty else { return checks }
     checks += addressChecker.externalIPChecks(commands: commands)
-    let endpoints = endpointsCheck()
+    let endpoints = failedEndpointsCheck() ?? endpointsCheck()
     checks.append(endpoints)
     let hasEndpoints = [.ok, .warning].contains(endpoints.state)
     if hasEndpoints { checks += portChecks() }
@@ -83,7 +85,12 @@ final class ServiceChecker {
       checks.append(check)
     }
     guard !skipsFeatures else { return checks }
-    return checks + [handoverCheck(), pingCheck()].compactMap(\.self)
+    let forecast = forecastFailover()
+    failover = forecast
+    // A slow recovery is advice, and no warning.
+    let state: CheckState = forecast.isFast ? .ok : .skipped
+    let line = Finding(at: .failover, state, "after a node crash, \(forecast.text)")
+    return checks + [handoverCheck(), line, pingCheck()].compactMap(\.self)
   }
 
   private func networkChecks() -> [Finding] {

@@ -36,6 +36,8 @@ struct DeadEndpoints: Hashable {
   struct Endpoint: Hashable {
     var pod: PodInstance
     var services: Set<ObjectReference>
+    /// Whether any of the Services has a UDP or SCTP port.
+    var hasDatagramPort = false
   }
 
   /// The endpoints to remove, sorted by Pod name.
@@ -56,7 +58,8 @@ struct DeadEndpoints: Hashable {
         let node = endpoint.nodeName ?? ""
         if dead.contains(node), let pod = PodInstance(endpoint, in: slice) {
           groups[group, default: ([], false)].pods.append(
-            Endpoint(pod: pod, services: [slice.serviceReference]))
+            Endpoint(
+              pod: pod, services: [slice.serviceReference], hasDatagramPort: slice.hasDatagramPort))
         } else if !dead.contains(node), !suspected.contains(node) {
           groups[group, default: ([], false)].hasHealthyEndpoint = true
         }
@@ -67,6 +70,7 @@ struct DeadEndpoints: Hashable {
     for (found, hasHealthyEndpoint) in groups.values {
       for endpoint in found {
         pods[endpoint.pod, default: endpoint].services.formUnion(endpoint.services)
+        if endpoint.hasDatagramPort { pods[endpoint.pod]?.hasDatagramPort = true }
         if !hasHealthyEndpoint { kept.insert(endpoint.pod) }
       }
     }
@@ -129,6 +133,8 @@ private struct EndpointGroup: Hashable {
 }
 
 extension EndpointSlice {
+  var hasDatagramPort: Bool { ports?.contains { $0.protocol ?? .tcp != .tcp } == true }
+
   /// A reference to the slice's Service, for events. The UID comes from the slice's owner reference.
   fileprivate var serviceReference: ObjectReference {
     ObjectReference(

@@ -1,3 +1,5 @@
+import MetalLBAPI
+
 /// Determines which nodes are dead from the reports of all speakers.
 ///
 /// ```
@@ -46,7 +48,9 @@ struct DeadNodeVote: Sendable {
   private var claimArrivalTimes: [Claim: Instant] = [:]
   /// When the vote to declare each node dead reached a majority, keyed by node name.
   private var majoritySince: [String: Instant] = [:]
-  private var deadNodes: Set<String> = []
+  /// The dead nodes, each with the time at which its sessions stop waiting for its return.
+  private(set) var endsOfPatience: [String: Instant] = [:]
+  private var deadNodes: Set<String> { Set(endsOfPatience.keys) }
   /// The nodes that are exempt from being declared dead, each with the start time of its exemption period.
   private var exemptSince: [String: Instant] = [:]
 
@@ -80,7 +84,7 @@ struct DeadNodeVote: Sendable {
 
   /// Records that a node is alive because its kubelet has written a Pod's status.
   mutating func markAlive(_ node: String, now: Instant) {
-    deadNodes.remove(node)
+    endsOfPatience[node] = nil
     exemptSince[node] = now
   }
 
@@ -91,14 +95,14 @@ struct DeadNodeVote: Sendable {
     let credible = valid.filter { !reportedDead.contains($0.speaker) }
     let (confirmed, suspected) = (nodesWithMajority(in: credible), Set(credible.map(\.node)))
     for node in deadNodes.subtracting(confirmed) { exemptSince[node] = now }
-    deadNodes.formIntersection(confirmed)
+    endsOfPatience = endsOfPatience.filter { confirmed.contains($0.key) }
     var decision = Decision(
       suspectedNodes: suspected, isWidespreadFailure: 3 * suspected.count > speakerCount)
     guard !decision.isWidespreadFailure else {
       // Exempt all suspected nodes. They recover from a partition one at a time, so the last node to recover would
       // otherwise look like a single failed node.
       for node in suspected { exemptSince[node] = now }
-      (majoritySince, deadNodes) = ([:], [])
+      (majoritySince, endsOfPatience) = ([:], [:])
       return decision
     }
     let candidates = confirmed.subtracting(deadNodes).filter { exemptSince[$0] == nil }
@@ -107,7 +111,7 @@ struct DeadNodeVote: Sendable {
       let due = majoritySince[node, default: now] + Self.confirmationDelay
       if due <= now {
         majoritySince[node] = nil
-        deadNodes.insert(node)
+        endsOfPatience[node] = due - Self.confirmationDelay + FailoverReport.patience
       } else {
         majoritySince[node] = due - Self.confirmationDelay
         decision.nextDeadline = min(decision.nextDeadline ?? due, due)

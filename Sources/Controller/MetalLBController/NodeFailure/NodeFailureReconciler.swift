@@ -9,7 +9,7 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Removes the Pods of dead nodes from their Services' endpoints, implementing `failedNodePods: MarkNotReady`.
+/// Removes the Pods of dead nodes from their Services' endpoints, in either form of `PodMarking`.
 ///
 /// ```
 ///  ConfigurationStates of speakers ─▶ DeadNodeVote ─▶ DeadEndpoints ─▶ Ready=False in the status of Pods ─▶ EndpointSlices
@@ -30,6 +30,9 @@ final class NodeFailureReconciler: SingletonReconciler {
   private let speakerStates: Informer<ConfigurationState>
   private let nodes: Informer<Node>
   private let endpointSlices: Informer<EndpointSlice>
+  /// The Services, if only MetalLB's own are covered. All others have lost their spec.
+  private let loadBalancers: Informer<KubernetesAPI.Service>?
+  private let marking: PodMarking
   private let client: APIClient
   private let recorder: EventRecorder
   private let metrics: ControllerMetrics
@@ -54,8 +57,10 @@ final class NodeFailureReconciler: SingletonReconciler {
   ///
   /// - Parameter client: A client that does not restrict writes to the leader, because every replica patches Pods.
   init(
-    client: APIClient, namespace: String, metrics: ControllerMetrics, manager: Manager
+    _ marking: PodMarking, options: ControllerOptions, client: APIClient,
+    metrics: ControllerMetrics, manager: Manager
   ) {
+    self.marking = marking
     self.client = client.withTimeout(.seconds(4))
     self.metrics = metrics
     (time, logger) = (manager.time, manager.logger)
@@ -63,23 +68,28 @@ final class NodeFailureReconciler: SingletonReconciler {
     recorder = EventRecorder(
       client: client, component: "metallb-controller", time: time, logger: logger)
     speakerStates = Informer(
-      client: client, namespace: namespace,
+      client: client, namespace: options.namespace,
       labelSelector: "\(StatusLabel.componentType)=speaker", isOptional: true, time: time,
       logger: logger
     ) { $0.dropUnusedFields() }
     nodes = Informer(
       client: client, listPolicy: ListPolicy(isCompressed: true), time: time, logger: logger
-    ) { node in
-      node = Node(
-        metadata: ObjectMeta(
-          name: node.metadata.name, uid: node.metadata.uid,
-          resourceVersion: node.metadata.resourceVersion))
-    }
+    ) { $0 = Node(metadata: $0.metadata.identity) }
     endpointSlices = Informer(client: client, time: time, logger: logger) { $0.dropUnusedFields() }
+    loadBalancers =
+      marking == .allServices
+      ? nil
+      : Informer(client: client, time: time, logger: logger) { service in
+        let isCovered = service.spreadsExternalTraffic(loadBalancerClass: options.loadBalancerClass)
+        service = .init(metadata: service.metadata.identity)
+        if isCovered { service.spec = .init() }
+      }
   }
 
   /// The services that must run alongside the reconciler.
-  var services: [any ServiceLifecycle.Service] { [recorder, speakerStates, nodes, endpointSlices] }
+  var services: [any ServiceLifecycle.Service] {
+    [recorder, speakerStates, nodes, endpointSlices] + (loadBalancers.map { [$0] } ?? [])
+  }
 
   var watches: [Watch<Void>] {
     [
@@ -145,10 +155,25 @@ final class NodeFailureReconciler: SingletonReconciler {
         metadata: ["nodes": "\(decision.suspectedNodes.sorted().joined(separator: ","))"])
     }
     for node in decision.deadNodes { try await loadPods(on: node) }
-    let removable = state.withLock { state in candidates.filter { state.isReady($0.pod) == true } }
+    var (removable, deadline) = (
+      state.withLock { state in candidates.filter { state.isReady($0.pod) == true } },
+      decision.nextDeadline
+    )
+    if let loadBalancers {
+      removable.removeAll { endpoint in
+        !endpoint.services.contains {
+          loadBalancers.store.lookup($0.namespacedName).ifPresent?.spec != nil
+        }
+      }
+      // A UDP or SCTP session cannot return to its Pod, so it waits as long as with the bypass.
+      let ends = state.withLock { $0.vote?.endsOfPatience ?? [:] }.filter { [now = time.now] in
+        $0.value > now
+      }
+      removable.removeAll { $0.hasDatagramPort && ends[$0.pod.node] != nil }
+      deadline = ([deadline].compactMap(\.self) + ends.values).min()
+    }
     if !removable.isEmpty { try await markNotReady(removable) }
-    return decision.nextDeadline.map { .requeue(after: max(.milliseconds(1), $0 - time.now)) }
-      ?? .done
+    return deadline.map { .requeue(after: max(.milliseconds(1), $0 - time.now)) } ?? .done
   }
 
   private func updateDecision(_ reports: [String: Set<String>], _ slices: [EndpointSlice]) -> (
@@ -175,7 +200,7 @@ final class NodeFailureReconciler: SingletonReconciler {
   private func loadPods(on node: String) async throws {
     guard state.withLock({ $0.podsByNode[node] == nil }) else { return }
     let options = ListOptions(fieldSelector: "spec.nodeName=\(node)", limit: 0)
-    let pods = try await client.list(Pod.self, options: options).items.filter(\.mayBeMarked)
+    let pods = try await client.list(Pod.self, options: options).items.filter(marking.covers)
     let readiness = Dictionary(pods.map { (PodInstance($0), $0.isReady) }) { first, _ in first }
     state.withLock { $0.podsByNode[node] = readiness }
   }
@@ -236,7 +261,7 @@ final class NodeFailureReconciler: SingletonReconciler {
     let condition: JSONValue = [
       "type": "Ready", "status": "False", "lastTransitionTime": .string(time.wallClock.rfc3339),
       "reason": "NodeFailure",
-      "message": .string("The MetalLB speakers detected that node \(pod.node) has failed"),
+      "message": .string("node \(pod.node) has failed; \(NodeFailureEvent.explanation)"),
     ]
     do {
       // The UID makes the server reject the patch if another Pod now has this name.
@@ -271,16 +296,19 @@ final class NodeFailureReconciler: SingletonReconciler {
   }
 }
 
-extension Pod {
-  /// Whether the Pod is one of several interchangeable replicas, and has not opted out. The readiness of other Pods
-  /// often decides which one is a database's primary.
-  fileprivate var mayBeMarked: Bool {
-    let isReplica = metadata.ownerReferences.contains {
-      $0.controller == true && $0.apiVersion == "apps/v1"
-        && ["ReplicaSet", "DaemonSet"].contains($0.kind)
-    }
-    let hasOptedOut = metadata.annotations["metallb.io/keep-ready", default: "false"] != "false"
-    return isReplica && !hasOptedOut
+extension KubernetesAPI.Service {
+  /// Returns whether MetalLB has assigned the Service an address whose traffic can go to the Pods of all nodes.
+  fileprivate func spreadsExternalTraffic(loadBalancerClass: String) -> Bool {
+    spec?.type == .loadBalancer && spec?.loadBalancerClass ?? "" == loadBalancerClass
+      && spec?.externalTrafficPolicy != .local
+      && ServiceAnnotations(metadata).allocatedFromPool != nil
+  }
+}
+
+extension ObjectMeta {
+  /// The fields that an informer needs.
+  fileprivate var identity: ObjectMeta {
+    ObjectMeta(name: name, namespace: namespace, uid: uid, resourceVersion: resourceVersion)
   }
 }
 
@@ -298,7 +326,7 @@ extension EndpointSlice {
   fileprivate mutating func dropUnusedFields() {
     metadata.labels = metadata.labels.filter { $0.key == Self.serviceNameLabel }
     metadata.annotations = [:]
-    ports = nil
+    ports = hasDatagramPort ? ports : nil
     endpoints = endpoints?.map { endpoint in
       var kept = Endpoint(addresses: [], nodeName: endpoint.nodeName)
       kept.conditions = endpoint.conditions.map { Conditions(ready: $0.ready) }

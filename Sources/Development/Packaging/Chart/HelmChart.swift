@@ -51,6 +51,7 @@ package enum HelmChart {
     files += try templates(substituting: [
       "@VARIABLES@": helmDictExpression(for: ChartConventions.variablesByValuePath),
       "@FIELDS@": helmDictExpression(for: specFieldsByValuePath),
+      "@UNREACHABLE_TOLERATION@": try JSONValue(encoding: Toleration.unreachableNode).jsonText,
       "@DEFAULT_RESOURCES@": OperatorManifest.defaultResources.jsonText,
       "@CONFIGURATION_KINDS@": kinds.jsonText,
       "@FRR_IMAGE@": images.effectiveFRRImage,

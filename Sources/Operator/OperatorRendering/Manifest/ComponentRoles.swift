@@ -40,7 +40,7 @@ extension Roles {
         ])
   }
 
-  /// Returns the ClusterRole that is bound to the controller while `failedNodePods: MarkNotReady` is set. See ``NodeFailure``.
+  /// Returns the ClusterRole that is bound to the controller while it marks Pods. See ``NodeFailure``.
   func nodeFailureRole() throws -> RenderedObject {
     try unboundClusterRole(
       NodeFailure.name,

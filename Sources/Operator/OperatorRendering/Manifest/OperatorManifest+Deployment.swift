@@ -21,7 +21,7 @@ extension OperatorManifest {
     pod.securityContext = .unprivileged(on: omitsUserIDs ? .openshift : platform)
     let controller = metalLBSpec.controllerConfig
     pod.nodeSelector = PodSpec.nodeSelector(adding: metalLBSpec.controllerNodeSelector)
-    pod.tolerations = metalLBSpec.controllerTolerations
+    pod.tolerations = (metalLBSpec.controllerTolerations ?? []) + [.unreachableNode]
     // Copy only the node affinity. An anti-affinity rule that separates the controller's replicas would also keep these
     // Pods off the controller's nodes.
     pod.affinity = controller?.affinity?["nodeAffinity"].map { ["nodeAffinity": $0] }

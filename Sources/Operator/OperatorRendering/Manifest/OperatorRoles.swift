@@ -99,6 +99,8 @@ extension Roles {
       .allow(["delete", "get", "list", "watch"], "serviceaccounts"),
       // The operator creates Pods only as dry runs, for example to check which priority classes the namespace admits.
       .allow(["create", "delete", "list"], "pods"),
+      // The operator starts a second controller only if the quotas have room for it.
+      .allow(["list"], "resourcequotas"),
       // The operator reads its Namespace, which is the owner of the cluster-scoped objects.
       .allow(["get"], "namespaces"),
       .allow(Verbs.manage, "daemonsets", "deployments", group: "apps"),

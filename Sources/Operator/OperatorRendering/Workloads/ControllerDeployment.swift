@@ -9,7 +9,7 @@ enum ControllerDeployment {
     pod.serviceAccountName = input.environment.nameAffixes(ComponentName.controller)
     pod.terminationGracePeriodSeconds = 10
     pod.nodeSelector = PodSpec.nodeSelector(adding: input.spec.controllerNodeSelector)
-    pod.tolerations = input.spec.controllerTolerations
+    pod.tolerations = (input.spec.controllerTolerations ?? []) + [.unreachableNode]
     pod.securityContext = .unprivileged(on: input.platform)
     let priority = input.priority(of: ComponentName.controller)
     pod.priorityClassName = priority.className
@@ -26,7 +26,6 @@ enum ControllerDeployment {
     pod.restrict(to: input.environment.images.requiredArchitectures)
 
     let labels = ObjectLabels.pod(ComponentName.controller)
-    if input.usesFastNodeFailure { NodeFailure.addTopologySpread(to: &pod, labels: labels) }
     var spec = Deployment.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(
@@ -35,13 +34,14 @@ enum ControllerDeployment {
         annotations: configuration?.annotations ?? [:], spec: pod,
         scc: SecurityContextConstraints.restricted, on: input.platform))
     spec.strategy = ["type": "RollingUpdate"]
+    if let marking = input.podMarking { NodeFailure.enable(marking, in: &spec) }
     if input.takesOverController {
       // Server-side apply cannot switch to `Recreate`, because it does not remove the defaults under `rollingUpdate`.
       spec.strategy?["rollingUpdate"] = ["maxSurge": 0, "maxUnavailable": "100%"]
     }
-    if input.usesFastNodeFailure { spec.replicas = 2 }
     let name = ComponentName.controller
-    let metadata = input.metadata(name, component: name, annotations: priority.annotations)
+    var metadata = input.metadata(name, component: name, annotations: priority.annotations)
+    metadata.annotations[PodMarking.Obstacle.annotation] = input.podMarkingObstacle?.rawValue
     return Deployment(metadata: metadata, spec: spec)
   }
 
@@ -59,7 +59,6 @@ enum ControllerDeployment {
         EnvVar(name: "METALLB_ML_SECRET_NAME", value: ObjectName.memberlistSecret),
         EnvVar(name: "METALLB_DEPLOYMENT", value: ComponentName.controller),
       ] + input.backendVariables
-      + (input.usesFastNodeFailure ? [NodeFailure.environmentVariable] : [])
     if !input.runsSpeakers {
       container.env?.append(
         EnvVar(name: ExtensionVariable.speakers, value: FeatureState.disabled.rawValue))

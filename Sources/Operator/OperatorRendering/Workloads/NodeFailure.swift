@@ -1,9 +1,8 @@
 package import KubernetesAPI
-import MetalLBAPI
+package import MetalLBAPI
 
-/// The objects that `spec.extensions.failover.failedNodePods: MarkNotReady` needs in addition to the workloads. The controller can
-/// update Pod status only while the option is enabled, and an admission policy limits these updates to setting
-/// `Ready=False`.
+/// The objects that `PodMarking` needs in addition to the workloads. The controller can update Pod status only while it
+/// marks Pods, and an admission policy limits these updates to setting `Ready=False`.
 ///
 /// The ClusterRole is part of the installation and is initially unbound. The operator is allowed to bind this one
 /// role. It therefore needs no permission to update Pod status itself or to grant other roles. The ClusterRole,
@@ -17,16 +16,14 @@ package enum NodeFailure {
     group: "admissionregistration.k8s.io", version: "v1",
     kind: "ValidatingAdmissionPolicyBinding", plural: "validatingadmissionpolicybindings",
     isNamespaced: false)
-  static let name = "metallb-node-failure"
-  /// The environment variable that enables the option in the controller and the speakers.
-  static let environmentVariable = EnvVar(
-    name: ExtensionVariable.failedNodePods, value: MetalLB.FailedNodePodPolicy.markNotReady.rawValue
-  )
+  /// The kinds of the rendered objects.
+  package static let kinds = [policy, policyBinding, ClusterRoleBinding.resource]
+  package static let name = "metallb-node-failure"
 
   /// Renders the admission policy, its binding and the ClusterRoleBinding. The policy comes first, so that the
   /// controller never has unrestricted permission to update Pod status.
   static func render(_ input: RenderingInput) throws -> [RenderedObject] {
-    guard input.usesFastNodeFailure else { return [] }
+    guard input.podMarking != nil else { return [] }
     let name = input.environment.nameAffixes(Self.name)
     let account = input.environment.nameAffixes(ComponentName.controller)
     let binding = ClusterRoleBinding(
@@ -65,14 +62,19 @@ package enum NodeFailure {
     ]
   }
 
-  /// Spreads the controller's Pods across nodes, so that a replica survives if the leader's node fails. The
-  /// constraint ignores nodes with untolerated taints. If only one node is usable, both Pods run there.
-  static func addTopologySpread(to pod: inout PodSpec, labels: [String: String]) {
-    pod.topologySpreadConstraints = [
+  /// Makes the controller mark Pods, with a second replica that survives if the leader's node fails.
+  static func enable(_ marking: PodMarking, in spec: inout Deployment.Spec) {
+    spec.replicas = 2
+    // One replica is enough during a rollout, which then needs no room for a third Pod.
+    spec.strategy?["rollingUpdate"] = ["maxSurge": 0, "maxUnavailable": 1]
+    spec.template.spec.containers?[0].env?.append(
+      EnvVar(name: ExtensionVariable.failedNodePods, value: marking.rawValue))
+    // The constraint ignores nodes with untolerated taints. If only one node is usable, both Pods run there.
+    spec.template.spec.topologySpreadConstraints = [
       [
         "maxSkew": 1, "topologyKey": "kubernetes.io/hostname",
         "whenUnsatisfiable": "DoNotSchedule", "nodeTaintsPolicy": "Honor",
-        "labelSelector": ["matchLabels": .strings(labels)],
+        "labelSelector": ["matchLabels": .strings(ObjectLabels.pod(ComponentName.controller))],
         // Spread each revision separately. Otherwise, a rollout of two Pods on two nodes would never finish.
         "matchLabelKeys": ["pod-template-hash"],
       ]
@@ -122,34 +124,35 @@ package enum NodeFailure {
   }
 }
 
-extension NodeFailure {
-  /// Returns why `failedNodePods: MarkNotReady` cannot be enabled, or `nil` if it is enabled or was not requested.
-  package static func unsupportedReason(for input: RenderingInput) -> String? {
-    guard input.requestsFastNodeFailure, !input.usesFastNodeFailure else { return nil }
-    let cause =
-      input.supportsAdmissionPolicies
-      ? "the upstream controller image does not support it"
-      : """
-      it requires Kubernetes 1.30 or later, because a \(policy.kind) must restrict the \
-      controller's permission to update Pod status
-      """
-    return """
-      spec.extensions.failover.failedNodePods has no effect: \(cause). Services keep sending traffic to \
-      Pods on a failed node until Kubernetes detects the failure. Other features are not \
-      affected. Remove the field to clear this condition.
-      """
-  }
-}
-
 extension RenderingInput {
-  fileprivate var requestsFastNodeFailure: Bool {
-    runsSpeakers && spec.extensions?.failover?.failedNodePods == .markNotReady
+  /// The form that the user has asked for or that the cluster needs.
+  package var wantedPodMarking: PodMarking? {
+    let failover = spec.extensions?.failover
+    guard runsSpeakers else { return nil }
+    if let policy = failover?.failedNodePods { return policy == .markNotReady ? .allServices : nil }
+    return needsPodMarking && failover?.connections != .reset && failover?.detection != .gossipOnly
+      ? .automatic : nil
   }
 
-  /// Whether Pods on failed nodes are removed from Service endpoints immediately. Upstream's controller does not
-  /// support this and cannot run with two replicas.
-  var usesFastNodeFailure: Bool {
-    requestsFastNodeFailure && supportsAdmissionPolicies
-      && !environment.images.areUpstreamImages
+  /// The reason why the wanted form stays off. Upstream's controller cannot run with two replicas either.
+  package var podMarkingObstacle: PodMarking.Obstacle? {
+    guard wantedPodMarking != nil else { return nil }
+    if environment.images.areUpstreamImages { return .upstreamController }
+    return supportsAdmissionPolicies ? observedPodMarkingObstacle : .noAdmissionPolicies
+  }
+
+  /// The form that the controller runs.
+  package var podMarking: PodMarking? { podMarkingObstacle == nil ? wantedPodMarking : nil }
+
+  /// The warning that `failedNodePods: MarkNotReady` has no effect. The automatic form is inactive without a warning.
+  package var podMarkingWarning: MetalLBValidation.Warning? {
+    guard wantedPodMarking == .allServices, let obstacle = podMarkingObstacle else { return nil }
+    return MetalLBValidation.Warning(
+      reason: .nodeFailureUnavailable,
+      message: """
+        spec.extensions.failover.failedNodePods has no effect, because \(obstacle.cause). Services keep sending traffic to \
+        Pods on a failed node until Kubernetes detects the failure. Other features are not affected. To clear this \
+        condition, \(obstacle.remedy), or remove the field.
+        """)
   }
 }

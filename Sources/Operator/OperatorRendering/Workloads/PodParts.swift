@@ -1,4 +1,4 @@
-import KubernetesAPI
+package import KubernetesAPI
 import MetalLBAPI
 
 /// The Pod settings that the controller and the speaker have in common.
@@ -174,6 +174,12 @@ extension PodSpec {
 }
 
 extension Toleration {
+  /// Makes Kubernetes replace a Deployment's Pod soon after its node has crashed, instead of five minutes later. The first
+  /// toleration that matches a taint counts, so this one follows the user's.
+  package static let unreachableNode = Toleration(
+    key: "node.kubernetes.io/unreachable", operator: .exists, effect: .noExecute,
+    tolerationSeconds: 5)
+
   /// The tolerations for control plane nodes. These nodes can host endpoints and are connected to the network like any
   /// other node.
   static let controlPlane = ["master", "control-plane"].map {

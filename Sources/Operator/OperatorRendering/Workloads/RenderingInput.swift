@@ -29,6 +29,10 @@ package struct RenderingInput: Sendable, Hashable {
   package var managesSCC = true
   /// Whether the cluster supports ``NodeFailure/policy``.
   package var supportsAdmissionPolicies = true
+  /// Whether most speakers run on a data plane on which no bypass can run.
+  package var needsPodMarking = false
+  /// The obstacle to marking Pods that the state of the cluster shows, if any.
+  package var observedPodMarkingObstacle: PodMarking.Obstacle?
   /// Whether to pull the speaker image onto the nodes before the speakers restart.
   package var prepullsSpeakerImage = false
   /// Whether another installation's controller may still be running. Upstream's controller has no leader election, so it must

@@ -110,7 +110,6 @@ enum SpeakerDaemonSet {
       EnvVar(name: "METALLB_ML_SECRET_KEY_PATH", value: MountPath.memberlistSecret),
     ] + input.backendVariables + featureVariables(input) + returnPathVariables(input)
       + (input.runsFRRInSpeaker ? frrVariables : [])
-      + (input.usesFastNodeFailure ? [NodeFailure.environmentVariable] : [])
       + [EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name")]
   }
 

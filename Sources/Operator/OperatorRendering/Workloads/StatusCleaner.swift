@@ -10,7 +10,8 @@ enum StatusCleaner {
     pod.hostNetwork = true
     pod.terminationGracePeriodSeconds = 10
     pod.nodeSelector = PodSpec.nodeSelector(adding: nil)
-    pod.tolerations = Toleration.controlPlane + (input.spec.speakerTolerations ?? [])
+    pod.tolerations =
+      Toleration.controlPlane + (input.spec.speakerTolerations ?? []) + [.unreachableNode]
     pod.securityContext = .unprivilegedWithHostNetwork(on: input.platform)
     let priority = input.priority(of: ComponentName.statusCleaner)
     pod.priorityClassName = priority.className

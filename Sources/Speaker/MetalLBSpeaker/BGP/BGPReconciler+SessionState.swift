@@ -54,6 +54,30 @@ extension BGPReconciler {
     return contents
   }
 
+  /// Returns how soon each peer would detect a crash of this node, or nil if there is none. A peer whose session is down
+  /// keeps its previous entry.
+  func routerReports(previous: [FailoverReport.Router]) -> [FailoverReport.Router]? {
+    let statuses = backend.peers
+    let routers = peers.compactMap { peer -> FailoverReport.Router? in
+      guard let status = statuses.first(where: { $0.name == peer.name }),
+        status.state == .established
+      else { return previous.first { $0.peer == peer.name } }
+      let bfd = bfdStatus(of: peer.name)
+      let isBFDUp = bfd?.isUp ?? status.isPathUp ?? false
+      // FRR does not reveal the negotiated values, so its settings and defaults stand in for them.
+      let time =
+        isBFDUp
+        ? bfd?.remoteDetectionTime
+          ?? .milliseconds(peer.bfdProfile?.transmitInterval ?? 300)
+          * Int(peer.bfdProfile?.detectMultiplier ?? 3)
+        : status.negotiated?.holdTime ?? peer.timers.hold ?? .seconds(180)
+      return FailoverReport.Router(
+        peer: peer.name, detectionSeconds: time == .zero ? nil : time.secondsRoundedUp,
+        bfd: peer.bfdProfile == nil ? nil : isBFDUp ? .up : .down)
+    }
+    return routers.isEmpty ? nil : routers.sorted { $0.peer < $1.peer }
+  }
+
   func sessionReports() async -> [SpeakerResponse.Session] {
     let routes = await backend.announcedRoutes()
     return backend.peers.map { makeSessionReport($0, routes: routes[$0.name] ?? []) }

@@ -110,6 +110,13 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// How long a node can be silent without being declared dead.
   var toleratedOutage: Duration { parameters.unreachableTimeout }
 
+  /// Returns the longest time that gossip needs to detect a crash.
+  func crashDetectionTime(in cluster: ClusterView) -> Duration {
+    parameters.crashDetectionTime(
+      memberCount: cluster.nodes.count,
+      usesKernelProbes: cluster.extensions.contains(.gracefulRestart))
+  }
+
   func setFailureDetection(_ detection: FailureDetection) {
     daemon?.setKernelProbesEnabled(detection.usesKernelProbes)
     daemon?.setFastRejoinEnabled(detection.rejoinsFast)

@@ -51,7 +51,7 @@ actor NodeRulesReconciler: Reconciler {
   private nonisolated let time: TimeSource
   private let kubeProxy: KubeProxyClient
   private let kernel: KernelRules
-  private let reporter: NodeRulesReporter
+  nonisolated let reporter: NodeRulesReporter
   private let submitToSpeaker: @Sendable (SpeakerStateMachine.Input) -> Void
   private let logger: Logger
   private var machine: NodeRulesStateMachine
@@ -110,6 +110,7 @@ actor NodeRulesReconciler: Reconciler {
       case .ready: isReady.open()
       case .statusChanged(let feature, let status): reporter.report(status, of: feature)
       case .warningsChanged(let warnings): reporter.report(warnings)
+      case .failoverChanged(let report): reporter.report(report)
       case .bypassChanged(let nodes, let count): reporter.reportBypass(of: nodes, portCount: count)
       case .setRules, .restartFlows, .readDataPlane, .readInterfaces, .checkPaths, .scanConnections,
         .probePods:
@@ -147,7 +148,8 @@ actor NodeRulesReconciler: Reconciler {
       if let result { reporter.report(openConnections: result.counts.values.reduce(0, +)) }
       return [.connections(result)]
     case .probePods(let probes): return [.podProbeResults(try await run(probes))]
-    case .speaker, .ready, .statusChanged, .warningsChanged, .bypassChanged: return []
+    case .speaker, .ready, .statusChanged, .warningsChanged, .failoverChanged, .bypassChanged:
+      return []
     }
   }
 

@@ -10,6 +10,8 @@ import Synchronization
 
 /// Reports the state of a node's rules in logs, metrics, events and warnings.
 final class NodeRulesReporter: Sendable {
+  /// Fires when ``failover`` has changed.
+  let failoverChanges = EventSource<Void>()
   private let node: String
   private let informers: SpeakerInformers
   private let recorder: EventRecorder
@@ -19,6 +21,7 @@ final class NodeRulesReporter: Sendable {
   private let openConnections: Gauge?
   private let forwardedPackets: Counter?
   private let statusGauges = Mutex<[NodeFeature: Gauge]>([:])
+  private let currentFailover = Mutex(FailoverReport())
   private let currentWarnings = Mutex<[ConfigurationWarning]>([])
 
   init(
@@ -42,6 +45,14 @@ final class NodeRulesReporter: Sendable {
   func report(_ warnings: [ConfigurationWarning]) {
     currentWarnings.withLock { $0 = warnings }
     configurationChecks.send(())
+  }
+
+  /// The data plane and the state of the bypass, for the speaker's `ConfigurationState`.
+  var failover: FailoverReport { currentFailover.withLock { $0 } }
+
+  func report(_ failover: FailoverReport) {
+    currentFailover.withLock { $0 = failover }
+    failoverChanges.send(())
   }
 
   func report(_ status: FeatureStatus, of feature: NodeFeature) {

@@ -124,7 +124,14 @@ actor QueryResponder {
     let slices = try? await client.list(
       EndpointSlice.self, namespace: name.namespace,
       options: ListOptions(labelSelector: "\(EndpointSlice.serviceNameLabel)=\(name.name)"))
-    let endpoints = EndpointProbe.sample(of: target.object, slices?.items ?? [], on: node)
+    // The silence of a Pod on a dead node is no evidence against the Pod network.
+    let dead = layer2.core.read { $0.deadNodes }
+    let reachable = (slices?.items ?? []).map { slice in
+      var slice = slice
+      slice.endpoints?.removeAll { $0.nodeName.map(dead.contains) == true }
+      return slice
+    }
+    let endpoints = EndpointProbe.sample(of: target.object, reachable, on: node)
     guard
       let tracer = try? PathTracer(
         node: node, dataPlane: dataPlane, gatewayBridge: nodeRules.ovnGateway?.bridge,

@@ -20,6 +20,8 @@ actor NodeStateReconciler: Reconciler {
     case configurationStatus
     /// Writes `status.extensions.deadNodes`.
     case deadNodes
+    /// Writes `status.extensions.failover`.
+    case failover
     /// Writes `status.extensions.nodeAddresses` and `status.extensions.nodeSubnets`.
     case nodeAddresses
     /// Writes the annotation with the state of the BGP sessions.
@@ -42,6 +44,8 @@ actor NodeStateReconciler: Reconciler {
   private let client: APIClient
   private let layer2: Layer2Reconciler
   private nonisolated let bgp: BGPReconciler?
+  private let gossip: SpeakerGossip
+  private nonisolated let nodeRules: NodeRulesReporter
   private nonisolated let stateWriter: ConfigurationStateWriter
   private let queryResponder: QueryResponder
   private let logger: Logger
@@ -49,7 +53,7 @@ actor NodeStateReconciler: Reconciler {
   init(
     manager: Manager, options: SpeakerOptions, client: APIClient, informers: SpeakerInformers,
     core: SpeakerCore, layer2: Layer2Reconciler, bgp: BGPReconciler?,
-    nodeRules: NodeRulesReconciler,
+    gossip: SpeakerGossip, nodeRules: NodeRulesReconciler,
     stateWriter: ConfigurationStateWriter
   ) {
     self.options = options
@@ -58,6 +62,8 @@ actor NodeStateReconciler: Reconciler {
     self.core = core
     self.layer2 = layer2
     self.bgp = bgp
+    self.gossip = gossip
+    self.nodeRules = nodeRules.reporter
     self.stateWriter = stateWriter
     (queue, logger) = (manager.makeQueue(), manager.logger)
     queryResponder = QueryResponder(
@@ -66,19 +72,21 @@ actor NodeStateReconciler: Reconciler {
   }
 
   nonisolated var watches: [Watch<Key>] {
-    let failures: [Key] = options.reportsDeadNodes ? [.deadNodes] : []
-    return [
+    [
       stateWriter.assessmentUpdates.watch.compactMap { _ in .configurationStatus },
       // A change of the interfaces also triggers a check of the configuration.
       core.configurationChecks.watch.compactMap { _ in .nodeAddresses },
+      nodeRules.failoverChanges.watch.compactMap { _ in .failover },
       Watch { [informers, core, bgp] enqueue in
-        bgp?.sessionChanges.subscribe { _ in enqueue(.bgpSessions) }
-        core.nodeChanges.subscribe { _ in failures.forEach(enqueue) }
+        bgp?.sessionChanges.subscribe { _ in [.bgpSessions, .failover].forEach(enqueue) }
+        core.nodeChanges.subscribe { affectsCandidates in
+          enqueue(.deadNodes)
+          if affectsCandidates { enqueue(.failover) }
+        }
         // Reconcile whenever the `ConfigurationState` changes, because it may be created late or still contain the
         // previous speaker's status.
-        let keys = failures + [.configurationStatus, .nodeAddresses, .bgpSessions, .query]
-        informers.configurationStates.onChange { _ in keys.forEach(enqueue) }
-        informers.configurationStates.onReadabilityChange { keys.forEach(enqueue) }
+        informers.configurationStates.onChange { _ in Key.allCases.forEach(enqueue) }
+        informers.configurationStates.onReadabilityChange { Key.allCases.forEach(enqueue) }
       },
     ]
   }
@@ -90,6 +98,7 @@ actor NodeStateReconciler: Reconciler {
     switch key {
     case .configurationStatus: return try await stateWriter.reconcile()
     case .deadNodes: try await writeDeadNodes()
+    case .failover: try await writeFailover()
     case .nodeAddresses: try await writeNodeAddresses()
     case .bgpSessions: try await writeBGPSessions()
     case .query:
@@ -130,7 +139,7 @@ actor NodeStateReconciler: Reconciler {
   /// Writes the nodes that this speaker considers dead.
   ///
   /// The list is written only when it changes, so a node failure costs two writes per speaker: one when the node fails
-  /// and one when it returns. With `failedNodePods: MarkNotReady`, the controller counts how many speakers agree.
+  /// and one when it returns. The controller and the commands count how many speakers agree.
   private func writeDeadNodes() async throws {
     let nodes = core.read { $0.deadNodes }
     guard let configurationState, nodes != configurationState.status?.extensions?.deadNodes ?? []
@@ -147,6 +156,31 @@ actor NodeStateReconciler: Reconciler {
       throw error
     }
     logger.info("reported failed nodes", metadata: ["nodes": "\(nodes.joined(separator: ","))"])
+  }
+
+  /// Writes the facts that decide what a crash costs. Whatever is not known yet keeps the previous speaker's value, so that
+  /// a restart causes no write.
+  private func writeFailover() async throws {
+    guard let configurationState, let view = core.view, core.read({ $0.shutdownReason }) == nil
+    else { return }
+    let old = configurationState.failover
+    var report = nodeRules.failover
+    report.dataPlane = report.dataPlane ?? old?.dataPlane
+    report.bypass = report.bypass ?? old?.bypass
+    guard report.bypass != nil else { return }
+    report.detectionSeconds =
+      core.read { $0.usesGossip }
+      ? gossip.crashDetectionTime(in: view.cluster).secondsRoundedUp
+      : FailoverReport.kubernetesDetectionSeconds
+    report.routers = bgp?.routerReports(previous: old?.routers ?? [])
+    guard report != old else { return }
+    var fields = try JSONValue(encoding: report)
+    fields["routers"] = fields["routers"] ?? .null
+    do {
+      try await patchExtensions(["failover": fields], using: client)
+    } catch let error as KubernetesError where error.isObjectNotFound {
+      // `ConfigurationStateWriter` recreates a missing object.
+    }
   }
 
   /// Writes this node's addresses and subnets, so that the controller does not automatically assign an address that is

@@ -7,7 +7,7 @@ import NetworkAddresses
 /// 1. Neither a node's speaker nor its kernel responds, although its Node is ready. Its Pods are probed every second, and ``FailedNodes`` judges the results.
 /// 2. None responds. The ``Bypass`` translates new connections to the other Pods, just before kube-proxy would translate
 ///    them. Pending handshakes with the failed Pods start again.
-/// 3. The node stays away for ``NodeRulesStateMachine/patience``. Its UDP flows start again too, on other Pods.
+/// 3. The node stays away for `FailoverReport.patience`. Its UDP flows start again too, on other Pods.
 /// 4. A Pod responds, or kube-proxy has had ``proxyDelay`` to drop the removed endpoints. The translations end.
 ///
 /// Only packets that arrive for a load balancer address are translated, so cluster IPs, node ports and the node's own

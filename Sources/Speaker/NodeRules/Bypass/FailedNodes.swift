@@ -1,4 +1,5 @@
 import KubernetesAPI
+import MetalLBAPI
 package import NetworkAddresses
 
 /// A TCP handshake with a Pod, which shows whether its node works.
@@ -60,7 +61,7 @@ struct FailedNodes: Sendable {
   var deadlines: [ContinuousClock.Instant?] {
     records.values.flatMap { record -> [ContinuousClock.Instant?] in
       guard case .silent(let since) = record.state else { return [record.expiry] }
-      return [record.expiry, since + NodeRulesStateMachine.patience]
+      return [record.expiry, since + FailoverReport.patience]
     }
   }
 
@@ -69,7 +70,7 @@ struct FailedNodes: Sendable {
     for name in missing.union(records.keys) {
       var record = records[name] ?? Record()
       record.expiry = missing.contains(name) ? nil : record.expiry ?? now + Self.holdTime
-      if case .silent(let since) = record.state, now - since >= NodeRulesStateMachine.patience {
+      if case .silent(let since) = record.state, now - since >= FailoverReport.patience {
         record.state = .lost
       }
       records[name] = record.expiry.map { $0 <= now } == true ? nil : record

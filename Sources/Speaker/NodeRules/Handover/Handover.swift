@@ -53,8 +53,10 @@ struct Handover: FeaturePlanner {
     (nodeAddresses, lastUpdateTime) = (cluster.nodeAddresses, pass.now)
   }
 
-  /// Whether probes have failed on some link, and arrive on none.
-  var receivesNoProbes: Bool { verifier.verifiedLinks.isEmpty && !verifier.failedLinks.isEmpty }
+  /// Whether probes arrive on any link, or nil until one has arrived or failed.
+  var receivesProbes: Bool? {
+    !verifier.verifiedLinks.isEmpty ? true : verifier.failedLinks.isEmpty ? nil : false
+  }
 
   /// The scan for a user's query. Without a probe, the service proxy may be bypassing conntrack.
   var reliableScan: ConnectionScan? {

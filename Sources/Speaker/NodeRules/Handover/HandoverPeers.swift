@@ -1,4 +1,5 @@
 package import Announcement
+import MetalLBAPI
 
 /// The other nodes that take part in connection handover, including those that have just disappeared from gossip.
 ///
@@ -8,7 +9,7 @@ package import Announcement
 /// | Down or starting while its node is up | Sorted by name for 30 s, and ``HandoverChain/fallback`` |
 /// | Departed while its Node is ready | Sorted by name for 2 s, and ``HandoverChain/fallback`` |
 /// | Shutting down with its host, or lost after it announced its exit | Last until 2 s after it left, then removed |
-/// | Any other | Last for ``NodeRulesStateMachine/patience``, then removed |
+/// | Any other | Last for `FailoverReport.patience`, then removed |
 package struct HandoverPeers: Sendable, Hashable {
   package struct Peer: Sendable, Hashable {
     package var links: [LinkAddress]
@@ -128,7 +129,7 @@ package struct HandoverPeers: Sendable, Hashable {
     // Only a node that disappeared without notice is likely to return with its connections.
     let deadline =
       isLeaving || isShuttingDown
-      ? downSince + Self.departureTimeout : lostSince + NodeRulesStateMachine.patience
+      ? downSince + Self.departureTimeout : lostSince + FailoverReport.patience
     return now < deadline ? record : nil
   }
 }
