@@ -2,11 +2,8 @@ import MetalLBAPI
 
 /// Remembers the data plane of a node, and decides when to look at it again.
 ///
-/// What a service proxy has reported stays in effect while it is down, because its rules do too.
+/// The last report of a service proxy stays in effect while it is down, because its rules do too.
 struct DataPlaneTracker: Sendable {
-  /// How often to poll after startup.
-  enum Polling { case never, occasionally, often }
-
   private static let pollInterval = Duration.seconds(10)
   private static let restingPollInterval = Duration.seconds(300)
   /// The timeout for the first report. After a boot, the service proxy and the speaker start at the same time.
@@ -18,16 +15,16 @@ struct DataPlaneTracker: Sendable {
   /// The result of the last poll.
   private(set) var evidence: DataPlaneEvidence?
   private(set) var nextPollTime: ContinuousClock.Instant?
-  private let polling: Polling
+  private let pollsOften: Bool
   private var lastReported: DataPlane?
   private var startTime: ContinuousClock.Instant?
 
-  init(polling: Polling) { self.polling = polling }
+  init(pollsOften: Bool) { self.pollsOften = pollsOften }
 
   /// The best guess, also while ``current`` is nil.
   var latest: DataPlane { evidence?.dataPlane(lastReported: lastReported) ?? .unknown }
 
-  /// How long to wait for kube-proxy. A busy one gets more time if there is no earlier report to fall back on.
+  /// The timeout for requests to kube-proxy. A busy one gets more time if there is no earlier report to fall back on.
   var timeout: Duration { lastReported == nil ? .seconds(1) : .milliseconds(250) }
 
   /// Makes the next poll due, unless one is in progress.
@@ -57,12 +54,7 @@ struct DataPlaneTracker: Sendable {
     // A busy kube-proxy can miss the timeout for its configuration, and the bypass is inactive until then.
     let awaitsMark =
       masqueradeMark == nil && new.kubeProxyMode != nil && new.kubeProxyConfiguration == nil
-    nextPollTime =
-      switch polling {
-      case .never: nil
-      case .occasionally where !awaitsMark:
-        now + min(max(age, Self.startupTimeout), Self.restingPollInterval)
-      case .occasionally, .often: now + Self.pollInterval
-      }
+    let restingInterval = min(max(age, Self.startupTimeout), Self.restingPollInterval)
+    nextPollTime = now + (pollsOften || awaitsMark ? Self.pollInterval : restingInterval)
   }
 }

@@ -32,11 +32,14 @@ package struct NodeRulesStateMachine: Sendable {
     }
   }
 
-  /// What a speaker finds in the kernel when it starts.
+  /// The state that a speaker finds in the kernel when it starts.
   package struct Inheritance: Sendable {
     /// Whether the process has the NET_ADMIN capability.
     package var isPermitted = true
     package var hasHandoverTables = false
+    /// The families whose handover table has unexpired elements.
+    package var forwardingFamilies: Set<AddressFamily> = []
+    package var hasReturnPaths = false
     /// The addresses in the table of ``NodeFeature/ping``.
     package var pingAddresses: Set<IPAddress> = []
 
@@ -62,7 +65,7 @@ package struct NodeRulesStateMachine: Sendable {
     case connections(ConnectionScan.Result?)
     case podProbeResults([PodProbe: PodProbe.Outcome])
 
-    /// How long the input may wait for others, so that a burst of changes causes few writes.
+    /// The time for which the input may wait for others, so that a burst of changes causes few writes.
     package var toleratedDelay: Duration {
       if case .service = self { .milliseconds(50) } else { .zero }
     }
@@ -90,15 +93,11 @@ package struct NodeRulesStateMachine: Sendable {
     case ready
     case statusChanged(NodeFeature, FeatureStatus)
     case warningsChanged([ConfigurationWarning])
+    /// The data plane and the state of the bypass. Each is nil while it is not known.
+    case failoverChanged(FailoverReport)
     /// The bypass now avoids the Pods of these nodes, for this many ports.
     case bypassChanged(nodes: [String], portCount: Int)
   }
-
-  /// How long the sessions of a failed node wait for its return, from the time at which the failure was detected.
-  ///
-  /// Linux retransmits a segment about 3, 7, 13 and 27 s after the first loss. Detection takes up to 4 s, so the wait
-  /// ends just before the third of these.
-  package static let patience = Duration.seconds(8)
 
   private let settings: Settings
   private var inheritance: Inheritance
@@ -121,14 +120,12 @@ package struct NodeRulesStateMachine: Sendable {
   private var statuses: [NodeFeature: FeatureStatus] = [:]
   private var handoverStatus: HandoverStatus?
   private var warnings: [ConfigurationWarning] = []
+  private var failover = FailoverReport()
   private var isReady = false
 
   package init(_ settings: Settings, inheriting inheritance: Inheritance) {
     (self.settings, self.inheritance) = (settings, inheritance)
-    let isUsed = inheritance.isPermitted && !settings.features.isEmpty
-    dataPlane = DataPlaneTracker(
-      polling: settings.features.contains(where: \.isOptIn)
-        ? .often : isUsed ? .occasionally : .never)
+    dataPlane = DataPlaneTracker(pollsOften: settings.features.contains(where: \.isOptIn))
     for feature in settings.features {
       let mayExist = feature == .handover ? inheritance.hasHandoverTables : inheritance.isPermitted
       tables[feature] = TableLifecycle(feature, mayExist: mayExist)
@@ -182,6 +179,10 @@ package struct NodeRulesStateMachine: Sendable {
     case .unreadySpeakers(let nodes): unreadySpeakers = nodes
     case .shutdown(let reason): shutdownReason = reason
     case .dataPlane(let evidence): dataPlane.record(evidence, now: now)
+    case .rulesWritten(.ping, .kernel(_, isUnsupported: true)?)
+    where ping?.rejectsClosedPorts == true:
+      ping?.rejectsClosedPorts = false
+      tables[.ping]?.abandonWrite()
     case .rulesWritten(let feature, let failure):
       tables[feature]?.endWrite(failure: failure, now: now)
     case .flowsRestarted(let feature, let hasSucceeded):
@@ -203,6 +204,9 @@ package struct NodeRulesStateMachine: Sendable {
     case .ping: overview.hasStarted ? nil : .starting
     case _ where dataPlane.current == nil: .starting
     case .bypass: dataPlane.masqueradeMark == nil ? .unknownMasqueradeMark : nil
+    // Requests may be missing while part of the configuration cannot be read.
+    case .returnPaths where inheritance.hasReturnPaths && !overview.isConfigurationComplete:
+      .starting
     case .returnPaths: overview.cluster.nodes[settings.node] == nil ? .starting : nil
     case .handover: nil
     }
@@ -244,14 +248,17 @@ package struct NodeRulesStateMachine: Sendable {
     case .bypass: return bypass.update(&table, in: pass) { BypassPlanner() }
     case .handover:
       let unready = exchange(&unreadySpeakers, with: [])
-      return handover.update(&table, in: pass) { Handover(pass, unreadySpeakers: unready) }
+      let families = exchange(&inheritance.forwardingFamilies, with: [])
+      return handover.update(&table, in: pass) {
+        Handover(pass, unreadySpeakers: unready, inheritedFamilies: families)
+      }
     case .ping:
       let inherited = exchange(&inheritance.pingAddresses, with: [])
       return ping.update(&table, in: pass) { PingPlanner(inheritedAddresses: inherited) }
     case .returnPaths:
+      inheritance.hasReturnPaths = false
       var rules = ReturnPathRules(returnPathRequests, settings: settings.returnPaths)
       rules.settings.avoidsOVNMarks = dataPlane.latest.isOVN
-      rules.mayLackRequests = !pass.overview.isConfigurationComplete
       if dataPlane.current == .ovnSharedGateway {
         rules.sharedGatewayBridge = dataPlane.evidence?.ovnGateway?.bridge
       }
@@ -268,7 +275,7 @@ package struct NodeRulesStateMachine: Sendable {
     if let reason = obstacle(to: feature, in: overview) ?? tables[feature]?.failure {
       return reason
     }
-    if !feature.isOptIn, let reason = overview.gossipObstacle(for: settings.node) { return reason }
+    if !feature.isOptIn, let reason = overview.gossipObstacle { return reason }
     guard tables[feature]?.isInstalled == true else { return .starting }
     switch feature {
     case .handover: return handover?.status == nil ? .starting : nil
@@ -276,10 +283,9 @@ package struct NodeRulesStateMachine: Sendable {
       guard overview.cluster.extensions.contains(.gracefulRestart) else { return .noKernelProbes }
       // An anti-spoofing filter gives the same evidence, so the rules are still written. They cannot harm traffic that
       // never meets them.
-      let isReplaced =
-        dataPlane.evidence?.hasCiliumInterface == true && handover?.receivesNoProbes == true
-      return isReplaced ? .proxyWithoutTraffic : nil
-    case .ping, .returnPaths: return nil
+      return serviceProxy == .cilium ? .proxyWithoutTraffic : nil
+    case .ping: return ping?.rejectsClosedPorts == false ? .pingOnly : nil
+    case .returnPaths: return nil
     }
   }
 
@@ -303,9 +309,29 @@ package struct NodeRulesStateMachine: Sendable {
       isReady = true
       effects.append(.ready)
     }
+    let report = FailoverReport(dataPlane: serviceProxy, bypass: bypassState)
+    if exchange(&failover, with: report) != report { effects.append(.failoverChanged(report)) }
     let current = currentWarnings
     if exchange(&warnings, with: current) != current { effects.append(.warningsChanged(current)) }
     return effects
+  }
+
+  /// The software that handles the Services' traffic, or nil while that is open. Cilium can take all of it from a kube-proxy
+  /// that still runs, which only handover's probes reveal.
+  private var serviceProxy: DataPlane? {
+    guard dataPlane.current?.isKubeProxy == true, dataPlane.evidence?.hasCiliumInterface == true,
+      [.active, .inactive(.starting)].contains(statuses[.handover])
+    else { return dataPlane.current }
+    return handover?.receivesProbes.flatMap { $0 ? dataPlane.current : .cilium }
+  }
+
+  private var bypassState: FailoverReport.BypassState? {
+    switch statuses[.bypass] {
+    case nil: .disabled
+    case .active: .active
+    case .inactive(.starting): nil
+    case .inactive(let reason): .init(rawValue: reason.name)
+    }
   }
 
   private var currentWarnings: [ConfigurationWarning] {

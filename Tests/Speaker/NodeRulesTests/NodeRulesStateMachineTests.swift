@@ -16,14 +16,20 @@ import Testing
     var proxyConfiguration: String? =
       #"{"kubeproxy.config.k8s.io":{"NFTables":{"MasqueradeBit":14},"IPTables":{"MasqueradeBit":14}}}"#
     var failure: InactiveReason?
+    var canReject = true
     var statuses: [NodeFeature: FeatureStatus] = [:]
     var warnings: [String] = []
+    var hasCiliumInterface = false
+    var reports: [FailoverReport] = []
     var writes: [(feature: NodeFeature, time: ContinuousClock.Instant)] = []
     var passCount = 0
 
-    init(_ features: Set<NodeFeature> = Set(NodeFeature.allCases), isPermitted: Bool = true) {
+    init(
+      _ features: Set<NodeFeature> = Set(NodeFeature.allCases), isPermitted: Bool = true,
+      hasReturnPaths: Bool = false
+    ) {
       var inheritance = NodeRulesStateMachine.Inheritance()
-      inheritance.isPermitted = isPermitted
+      (inheritance.isPermitted, inheritance.hasReturnPaths) = (isPermitted, hasReturnPaths)
       machine = NodeRulesStateMachine(.init(node: "a", features: features), inheriting: inheritance)
     }
 
@@ -36,7 +42,7 @@ import Testing
       ] {
         _ = speaker.handle(input, now: now)
       }
-      handle([.overview(ClusterOverview(speaker))])
+      handle([.overview(ClusterOverview(speaker, node: "a"))])
     }
 
     mutating func run(seconds: Int) {
@@ -52,6 +58,8 @@ import Testing
       var replies: [NodeRulesStateMachine.Input] = []
       for effect in machine.handle(inputs, now: now) {
         switch effect {
+        case .setRules(_, .ping(_, rejectsClosedPorts: true)?) where !canReject:
+          replies.append(.rulesWritten(.ping, failure: .kernel("no", isUnsupported: true)))
         case .setRules(let feature, _):
           writes.append((feature, now))
           replies.append(.rulesWritten(feature, failure: failure))
@@ -60,11 +68,13 @@ import Testing
           (evidence.kubeProxyMode, evidence.kubeProxyConfiguration) = (
             proxyMode, proxyConfiguration
           )
+          evidence.hasCiliumInterface = hasCiliumInterface
           replies.append(.dataPlane(evidence))
         case .readInterfaces: replies.append(.interfaces([]))
         case .checkPaths: replies.append(.pathProbeCounts([:]))
         case .scanConnections: replies.append(.connections(.init(counts: [:])))
         case .statusChanged(let feature, let status): statuses[feature] = status
+        case .failoverChanged(let report): reports.append(report)
         case .warningsChanged(let new): warnings = new.map(\.message)
         default: break
         }
@@ -89,6 +99,26 @@ import Testing
     node.run(seconds: 31)
     #expect(node.reasons == reasons)
     #expect(node.warnings.count == (mode == "ipvs" ? 1 : 0))
+  }
+
+  @Test(arguments: [true, false], [[], [NodeFeature.bypass]])
+  func `Cilium is reported only if kube-proxy has never responded`(
+    isPermitted: Bool, features: Set<NodeFeature>
+  ) {
+    var node = Harness(features, isPermitted: isPermitted)
+    (node.proxyMode, node.hasCiliumInterface) = (nil, true)
+    node.start()
+    node.run(seconds: 29)
+    #expect(node.reports.allSatisfy { $0.dataPlane == nil })
+    node.run(seconds: 2)
+    let bypass: FailoverReport.BypassState =
+      features.isEmpty ? .disabled : isPermitted ? .noKubeProxy : .permissionDenied
+    #expect(node.reports.last == FailoverReport(dataPlane: .cilium, bypass: bypass))
+    for mode in ["ipvs", nil] {
+      node.proxyMode = mode
+      node.run(seconds: 600)
+      #expect(node.reports.last?.dataPlane == .kubeProxyIPVS)
+    }
   }
 
   @Test func `Without permission, nothing is written`() {
@@ -137,6 +167,21 @@ import Testing
     node.failure = nil
     node.run(seconds: 32)
     #expect(node.statuses[feature] == .active)
+  }
+
+  @Test func `A kernel that cannot reject connections replies to ping without delay`() {
+    var node = Harness([.ping])
+    node.canReject = false
+    node.start()
+    #expect(node.writes.count == 1 && node.statuses[.ping] == .inactive(.pingOnly))
+  }
+
+  @Test(arguments: [false, true])
+  func `Inherited return paths stay until the configuration is complete`(hasReturnPaths: Bool) {
+    var node = Harness([.returnPaths], hasReturnPaths: hasReturnPaths)
+    node.start()
+    node.run(seconds: 60)
+    #expect(node.writes.isEmpty == hasReturnPaths)
   }
 
   @Test func `A removal that fails is tried again`() {

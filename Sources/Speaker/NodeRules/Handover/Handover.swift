@@ -45,15 +45,18 @@ struct Handover: FeaturePlanner {
   private var rules = HandoverRules()
   private var lastUpdateTime: ContinuousClock.Instant
 
-  init(_ pass: Pass, unreadySpeakers: Set<String>) {
+  init(_ pass: Pass, unreadySpeakers: Set<String>, inheritedFamilies: Set<AddressFamily>) {
+    rules.inheritedFamilies = inheritedFamilies
     let cluster = pass.overview.cluster
     let starting = unreadySpeakers.filter { cluster.nodes[$0]?.isReady == true }
     peers = HandoverPeers(awaiting: cluster.members.union(starting).subtracting([pass.node]))
     (nodeAddresses, lastUpdateTime) = (cluster.nodeAddresses, pass.now)
   }
 
-  /// Whether probes have failed on some link, and arrive on none.
-  var receivesNoProbes: Bool { verifier.verifiedLinks.isEmpty && !verifier.failedLinks.isEmpty }
+  /// Whether probes arrive on any link, or nil until one has arrived or failed.
+  var receivesProbes: Bool? {
+    !verifier.verifiedLinks.isEmpty ? true : verifier.failedLinks.isEmpty ? nil : false
+  }
 
   /// The scan for a user's query. Without a probe, the service proxy may be bypassing conntrack.
   var reliableScan: ConnectionScan? {
@@ -114,8 +117,9 @@ struct Handover: FeaturePlanner {
     if !outdated.isEmpty { effects.append(.speaker(.reannounce(outdated.sorted()))) }
     guard let network = updateNetwork(in: pass) else { return effects }
     if scans.begin(now: now), let scan { effects.append(.scanConnections(scan)) }
-    guard pass.overview.gossipObstacle(for: pass.node) == nil else {
+    guard pass.overview.gossipObstacle == nil else {
       (planner, status, verifier, isChecking) = (nil, nil, PathVerifier(), false)
+      rules.inheritedFamilies = []
       table.remove()
       return effects
     }
@@ -189,7 +193,7 @@ struct Handover: FeaturePlanner {
       probes = new.probes(for: addresses.tcpPorts)
       rules.probeDestinations = Set(probes.destinations.values)
     }
-    rules.keepsInheritedRules = peers.isAwaitingPeers
+    if !peers.isAwaitingPeers { rules.inheritedFamilies = [] }
     guard scans.hasResult else { return }
     status = HandoverStatus(links: links, addresses: bitmap, revision: peers.rejoinCount)
     status?.failedLinks = failedLinks
