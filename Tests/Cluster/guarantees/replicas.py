@@ -148,7 +148,8 @@ class SettledCluster:
             return api.get("ConfigMap", ADDRESS_RECORD, NAMESPACE).get("data", {}).get("default.deleted", "")
 
         for component, (kind, name) in WORKLOADS.items():
-            self._workloads[component] = expect(lambda: self.plane.mark_rolled_out(kind, name), f"{kind} {name} exists")
+            # The operator lets the controller mark Pods only with three speakers.
+            self._workloads[component] = expect(lambda: self.plane.mark_rolled_out(kind, name, nodes=3), f"{kind} {name} exists")
             self.plane.create_pod(component, NODE, hosts[component].address, workload=self._workloads[component])
             running.append(self.start(component, component, hosts[component], proxy))
             processes.callback(running[-1].stop, signal.SIGKILL)

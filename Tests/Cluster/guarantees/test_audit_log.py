@@ -119,7 +119,7 @@ class Cluster:
         def is_done():
             for kind in "Deployment", "DaemonSet":
                 for workload in self.api.list(kind, NAMESPACE):
-                    self.plane.mark_rolled_out(kind, workload["metadata"]["name"])
+                    self.plane.mark_rolled_out(kind, workload["metadata"]["name"], nodes=3)
             return self.counts()[request] and "frr-k8s" in str(self.api.get("DaemonSet", "speaker", NAMESPACE)["spec"])
 
         wait_until(is_done, f"the log has {request}", interval=0.5, tolerating=API_ERRORS)
@@ -226,7 +226,13 @@ def use_optional_features(cluster):
     cluster.start_operator(DEPLOY_PODMONITORS="true", DEPLOY_PROMETHEUSRULES="true")
     extensions = {"failover": {"detection": "Fast", "failedNodePods": "MarkNotReady"}}
     cluster.retry(cluster.api.patch, "MetalLB", "metallb", spec={"bgpBackend": "frr-k8s", "extensions": extensions})
-    binding = cluster.retry(cluster.api.get, "ClusterRoleBinding", "metallb-node-failure")
+
+    def find_binding():
+        # The controller marks Pods only with three speakers.
+        cluster.retry(cluster.plane.mark_rolled_out, "DaemonSet", "speaker", nodes=3)
+        return cluster.api.find("ClusterRoleBinding", "metallb-node-failure")
+
+    binding = wait_until(find_binding, "the operator has created the binding", interval=0.5)
     cluster.roll_out_until("manager-account delete rolebindings")
     cluster.expect("manager-account patch podmonitors,prometheusrules,validatingwebhookconfigurations")
     cluster.stop(*cluster.pods)

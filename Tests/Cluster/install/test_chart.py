@@ -19,6 +19,7 @@ POOL = metallb_object("IPAddressPool", "gold", addresses=["192.0.2.0/28"])
 CRD_KIND = "apiextensions.k8s.io/CustomResourceDefinition"
 FRR_CRD = "frrconfigurations.frrk8s.metallb.io"
 TOLERATIONS = [{"operator": "Exists"}]
+UNREACHABLE = {"key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 5}
 
 
 @pytest.fixture
@@ -65,7 +66,7 @@ def test_helm_installs_upgrades_rolls_back_and_uninstalls_the_chart(api, helm, s
 
     with subtests.test("every Pod has the controller's placement and resources, unless it has its own"):
         linux = {"kubernetes.io/os": "linux"}
-        assert [pod["tolerations"] for pod in pods] == [TOLERATIONS] * 3
+        assert [pod["tolerations"] for pod in pods] == [[*TOLERATIONS, UNREACHABLE]] * 3
         assert [pod["containers"][0]["resources"]["limits"] for pod in pods] == [limits] * 3
         assert [pod["nodeSelector"] for pod in pods] == [linux | {"role": "infra"}, linux, linux | {"role": "infra"}]
         assert [pod.get("priorityClassName") for pod in pods] == [None, "high", None]
