@@ -2,11 +2,12 @@
 
 import contextlib
 import json
+import time
 from collections.abc import Iterator
 
 from harness import NAMESPACE, faults
 from harness.aliases import JSONObject
-from harness.api import API, API_ERRORS, metallb_object, new_object, owned_by
+from harness.api import API, API_ERRORS, condition, metallb_object, new_object, owned_by
 from harness.commands import run
 from harness.control_plane import ControlPlane
 from harness.installers import environment
@@ -147,6 +148,10 @@ def check_automatic_form(plane: ControlPlane) -> None:
         wait_for_marking(api, None)
         report(OVN_SHARED, "NoKubeProxy")
         wait_for_marking(api, "Automatic")
+        # The rollout is still incomplete, and must keep one of the two controllers.
+        wait_until(lambda: "controller" in condition(api.get("MetalLB", "metallb"), "Progressing")["message"], "it rolls out")
+        time.sleep(2)
+        assert api.get("Deployment", "controller", NAMESPACE)["spec"]["strategy"]["rollingUpdate"]["maxUnavailable"] == 1
         roll_out("Deployment", "controller")
         report("KubeProxyNftables", "Active")
         wait_for_marking(api, None)
