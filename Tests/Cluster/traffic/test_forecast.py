@@ -50,9 +50,10 @@ def check(lab, cluster, record_property):
         record_property("note", f"measured seconds, forecast and limit: {rows}")
         assert {name: row for name, row in rows.items() if not is_accurate(*row[:2])} == {}, rows
         for traffic in "layer2", "bgp":
-            names = [name for name in addresses if (name in cluster.routed) == (traffic == "bgp")]
             [line] = [line for line in summary if line["traffic"] == traffic]
-            assert line["seconds"] == max(forecasts[name]["seconds"] for name in names), "status shows the slowest Service"
+            assert line["seconds"] == forecasts[f"{traffic}-cluster"]["seconds"], (
+                "status describes a plain Service with the policy Cluster"
+            )
         return {name: forecast["limit"] for name, forecast in forecasts.items()}
 
     return check
