@@ -3,18 +3,18 @@ package struct FailoverForecast: Sendable, Hashable {
   /// The step that takes longest. The raw values appear in JSON output and in metrics.
   package enum Limit: String, Sendable, Hashable, CaseIterable {
     /// The speakers have to detect the crash.
-    case detection = "Detection"
+    case detection
     /// Kubernetes has to detect the crash, and remove the node's Pods from the endpoints.
-    case endpoints = "Endpoints"
+    case endpoints
     /// A Pod with a UDP or SCTP port stays ready while its node may still return.
-    case patience = "Patience"
+    case patience
     /// A router's hold timer has to expire.
-    case holdTime = "HoldTime"
+    case holdTime
     /// A router's BFD timer has to expire.
-    case bfd = "BFD"
+    case bfd
     /// No other node can take over.
-    case singleNode = "SingleNode"
-    case unknown = "Unknown"
+    case singleNode
+    case unknown
   }
 
   /// An upper bound, or nil if the time is unknown or has no bound.

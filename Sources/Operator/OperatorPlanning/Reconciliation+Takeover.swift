@@ -48,7 +48,8 @@ extension Reconciliation {
     let controller = try await metalLBObject(Deployment.resource, name)?.value.decode(
       Deployment.self)
     guard let controller else { return false }
-    let stopsOldPodsFirst = controller.spec?.strategy?[path: ["rollingUpdate", "maxSurge"]] == 0
+    let stopsOldPodsFirst =
+      controller.spec?.strategy?[path: ["rollingUpdate", "maxUnavailable"]] == "100%"
     return stopsOldPodsFirst && !LiveWorkload(controller).isRolledOut
   }
 

@@ -46,18 +46,18 @@ import Testing
       let json = try #require(explanation.json["failover"])
       return "\(json["seconds"]?.jsonText ?? "-") \(json["limit"]?.stringValue ?? "")"
     }
-    #expect(try forecast() == "5 Detection")
-    #expect(try forecast(FailoverReport()) == "- Unknown")
-    #expect(try forecast { $0.service.spec?.sessionAffinity = "ClientIP" } == "60 Endpoints")
-    #expect(try forecast { $0.endpoints[1].1 = "worker-1" } == "- SingleNode")
+    #expect(try forecast() == "5 detection")
+    #expect(try forecast(FailoverReport()) == "- unknown")
+    #expect(try forecast { $0.service.spec?.sessionAffinity = "ClientIP" } == "60 endpoints")
+    #expect(try forecast { $0.endpoints[1].1 = "worker-1" } == "- singleNode")
     #expect(
-      try forecast { $0.nodes[0].metadata.labels[NodeLabel.controlPlane] = "" } == "5 Detection")
-    #expect(try forecast(Self.ovn) == "60 Endpoints")
+      try forecast { $0.nodes[0].metadata.labels[NodeLabel.controlPlane] = "" } == "5 detection")
+    #expect(try forecast(Self.ovn) == "60 endpoints")
     #expect(
-      try forecast(Self.ovn) { $0.service.spec?.externalTrafficPolicy = .local } == "5 Detection")
+      try forecast(Self.ovn) { $0.service.spec?.externalTrafficPolicy = .local } == "5 detection")
     #expect(
       try forecast(Self.ovn) { $0.nodes[0].metadata.labels[NodeLabel.controlPlane] = "" }
-        == "- SingleNode")
+        == "- singleNode")
     #expect(
       routed().explain().failover?.text.hasPrefix("up to 91 s, because peer router-a has no BFD")
         == true)

@@ -266,6 +266,16 @@ struct ShopCluster {
 
   // MARK: Command input
 
+  /// The speakers' states. Unless a test has set any, this project's speakers report a working bypass.
+  private var effectiveStates: [ConfigurationState] {
+    guard configurationStates.isEmpty, upstreamNodes.isEmpty else { return configurationStates }
+    var shop = self
+    shop.reportFailover()
+    return shop.configurationStates.filter { state in
+      speakers.contains { $0.spec?.nodeName == state.speakerNode }
+    }
+  }
+
   var snapshot: ClusterSnapshot {
     var speaker = Container(name: "speaker", image: "localhost/metallb:v1.4.0")
     speaker.args = loadBalancerClass.map { ["--lb-class=\($0)"] }
@@ -294,7 +304,7 @@ struct ShopCluster {
       sources: sources,
       nodes: nodes, pods: speakers, layer2Statuses: layer2Statuses.map { .found($0) } ?? .notServed,
       bgpStatuses: bgpStatuses.map { .found($0) } ?? .notServed,
-      configurationStates: .found(configurationStates), bgpSessionStates: .found(sessions),
+      configurationStates: .found(effectiveStates), bgpSessionStates: .found(sessions),
       now: Self.now)
     let ownNodes = Set(speakers.compactMap(\.spec?.nodeName)).subtracting(upstreamNodes)
     snapshot.speakerIdentities = SpeakerIdentities(

@@ -171,11 +171,12 @@ import Testing
 
   @Test func `A second controller that cannot start leaves MetalLB available`() async throws {
     try await fixture.install(failover(["failedNodePods": "MarkNotReady"]))
-    #expect(controller?.spec?.strategy?["rollingUpdate"] == ["maxSurge": 0, "maxUnavailable": 1])
     try fixture.setStatus(
       of: "controller", ["replicas": 1, "updatedReplicas": 1, "readyReplicas": 1])
     try await fixture.reconcile(after: .seconds(3600))
     #expect(fixture.isAvailable && fixture.active(.degraded) == nil)
+    // An incomplete rollout is not a takeover, which would stop both controllers.
+    #expect(controller?.spec?.strategy?["rollingUpdate"] == ["maxSurge": 0, "maxUnavailable": 1])
     try fixture.setStatus(of: "controller", ["readyReplicas": 0])
     try await fixture.reconcile()
     #expect(!fixture.isAvailable)

@@ -238,7 +238,10 @@ import Testing
     #expect(pods.count == 2)
     for pod in pods {
       #expect(pod["nodeSelector"] == ["kubernetes.io/os": "linux", "role": "infra"])
-      #expect(pod["tolerations"] == [["operator": "Exists"]])
+      #expect(
+        try pod["tolerations"]?.decode([Toleration].self) == [
+          Toleration(operator: .exists), .unreachableNode,
+        ])
       #expect(pod["priorityClassName"] == "high")
       #expect(pod[path: ["affinity", "podAntiAffinity"]] == nil)
       #expect(

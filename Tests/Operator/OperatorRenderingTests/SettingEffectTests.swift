@@ -138,7 +138,7 @@ import Testing
     .spec("controllerNodeSelector", changes: ["+\(controllerTemplate).spec.nodeSelector.a=b"]) {
       $0.controllerNodeSelector = ["a": "b"]
     },
-    .spec("controllerTolerations", changes: ["+\(controllerTemplate).spec.tolerations"]) {
+    .spec("controllerTolerations", changes: ["+\(controllerTemplate).spec.tolerations.edge"]) {
       $0.controllerTolerations = [Toleration(key: "edge", operator: "Exists")]
     },
     .spec(

@@ -2276,11 +2276,6 @@ spec:
       serviceAccountName: webhook-server
       terminationGracePeriodSeconds: 10
       {{- include "metallb.placement" (list . "webhookServer") }}
-      tolerations:
-      - key: node.kubernetes.io/unreachable
-        operator: Exists
-        effect: NoExecute
-        tolerationSeconds: 5
       securityContext:
         runAsUser: 65534
         runAsNonRoot: true
@@ -2387,11 +2382,6 @@ spec:
       serviceAccountName: manager-account
       terminationGracePeriodSeconds: 10
       {{- include "metallb.placement" (list . "operator") }}
-      tolerations:
-      - key: node.kubernetes.io/unreachable
-        operator: Exists
-        effect: NoExecute
-        tolerationSeconds: 5
       securityContext:
         runAsUser: 65534
         runAsNonRoot: true

@@ -89,7 +89,7 @@ final class ServiceChecker {
     failover = forecast
     // A slow recovery is advice, and no warning.
     let state: CheckState = forecast.isFast ? .ok : .skipped
-    let line = Finding(at: .failover, state, "after a node crash, \(forecast.text)")
+    let line = Finding(at: .failover, state, forecast.text)
     return checks + [handoverCheck(), line, pingCheck()].compactMap(\.self)
   }
 

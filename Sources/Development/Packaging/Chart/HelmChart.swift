@@ -195,7 +195,7 @@ package enum HelmChart {
     }
     pod["containers"] = .array([container])
     pod["nodeSelector"] = "chart-placement"
-    pod["affinity"] = nil
+    (pod["affinity"], pod["tolerations"]) = (nil, nil)
     var value = object.value
     value[path: path] = pod
     return value

@@ -370,8 +370,6 @@ spec:
           value: Cordoned,OutOfService
         - name: METALLB_ICMP_REPLIES
           value: Enabled
-        - name: METALLB_FAILED_NODE_PODS
-          value: MarkNotReady
         - name: METALLB_POD_NAME
           valueFrom:
             fieldRef:
@@ -498,6 +496,10 @@ spec:
         value: b
         effect: NoExecute
         tolerationSeconds: 5
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 5
       affinity:
         nodeAffinity: {}
       topologySpreadConstraints:
@@ -585,3 +587,6 @@ spec:
           optional: true
   strategy:
     type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 0
+      maxUnavailable: 1

@@ -789,6 +789,10 @@ spec:
       - key: node-role.kubernetes.io/control-plane
         operator: Exists
         effect: NoSchedule
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 5
       priorityClassName: system-cluster-critical
       securityContext:
         runAsUser: 65534
@@ -1065,6 +1069,11 @@ spec:
       terminationGracePeriodSeconds: 10
       nodeSelector:
         kubernetes.io/os: linux
+      tolerations:
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 5
       priorityClassName: system-cluster-critical
       securityContext:
         runAsNonRoot: true
