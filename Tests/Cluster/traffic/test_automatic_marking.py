@@ -136,8 +136,8 @@ def test_a_pod_behind_a_udp_port_is_marked_later_and_the_forecast_includes_the_w
             assert node not in flows.nodes()
     record_property("note", f"seconds until the last failure: {outages}")
     for name, forecast in forecasts.items():
-        assert forecast["limit"] == "Patience"
-        assert PATIENCE_SECONDS < outages[name] <= forecast["seconds"] <= OUTAGE_SECONDS + PATIENCE_SECONDS
+        assert PATIENCE_SECONDS < outages[name] <= forecast["seconds"] <= OUTAGE_SECONDS + PATIENCE_SECONDS, outages
+        assert forecast["limit"] == "patience"
     wait_for_recovery(lab, addresses)
 
 

@@ -105,7 +105,7 @@ def failover_settings(installation, **settings):
 @pytest.mark.parametrize("nodes", [3, pytest.param(2, marks=pytest.mark.lab(nodes=2))])
 def test_default_settings(check, nodes):
     limits = check()
-    assert (limits["layer2-cluster"], limits["bgp-cluster"], limits["bgp-local"]) == ("Detection", "HoldTime", "HoldTime")
+    assert (limits["layer2-cluster"], limits["bgp-cluster"], limits["bgp-local"]) == ("detection", "holdTime", "holdTime")
 
 
 def test_a_hold_time_counts_only_once_it_is_negotiated(lab, cluster):
@@ -123,7 +123,7 @@ def test_a_hold_time_counts_only_once_it_is_negotiated(lab, cluster):
 def test_bfd(lab, check):
     with lab.api.applied(metallb_object("BFDProfile", "router")), lab.api.patched("BGPPeer", "router", bfdProfile="router"):
         wait_until(lambda: lab.birdc("show bfd sessions").count(" Up ") == len(lab.nodes), "BFD is up")
-        assert check()["bgp-local"] == "BFD"
+        assert check()["bgp-local"] == "bfd"
 
 
 @pytest.mark.parametrize("name", FILTERS)
@@ -134,7 +134,7 @@ def test_the_filters_of_a_site(lab, cluster, check, name):
 
 @pytest.mark.parametrize(
     "field, value, limit",
-    [("connections", "Reset", "Endpoints"), ("detection", "GossipOnly", "Endpoints"), ("detection", "Fast", "Detection")],
+    [("connections", "Reset", "endpoints"), ("detection", "GossipOnly", "endpoints"), ("detection", "Fast", "detection")],
 )
 def test_failover_settings(lab, cluster, check, field, value, limit):
     with short_hold_time(lab), failover_settings(cluster.installation, **{field: value}):
@@ -156,7 +156,7 @@ def test_cilium(lab, cluster, check, settings, form):
         wait_for_data_plane(lab.api, CILIUM, len(lab.nodes))
         wait_for_controllers(lab.api, form)
         limit = check(CILIUM)["layer2-cluster"]
-        assert form or limit == "Endpoints"
+        assert form or limit == "endpoints"
     installation.replace_speakers()
     wait_for_controllers(lab.api, None)
 
@@ -184,4 +184,4 @@ def test_session_affinity(lab, cluster, check):
         cleanup.callback(lab.api.delete, "Service", "sticky")
         wait_until_serving([address])
         wait_until(is_assigned_to_the_pod, f"the client is assigned to {pod}")
-        assert check(sticky=address)["sticky"] == "Endpoints"
+        assert check(sticky=address)["sticky"] == "endpoints"
