@@ -22,6 +22,8 @@ from harness.waiting import wait_until, wait_until_empty
 pytestmark = [pytest.mark.ci, pytest.mark.control_plane(lan="198.18.0.1/24", arguments=["--enable-aggregator-routing"])]
 
 NODE = "node-1"
+# The status of the DaemonSet has this number, because the controller may not mark Pods with fewer speakers.
+SPEAKER_COUNT = 3
 SERVICE_COUNT = 50
 # The number of seconds without a request that counts as rest. A poll with a longer interval is not detected.
 REST_DURATION = 32
@@ -98,7 +100,7 @@ class Cluster:
         env["KUBECONFIG"] = self.plane.write_kubeconfig(name, account, pod=name)
         port = next(port["containerPort"] for port in container["ports"] if port["name"] == "metricshttps")
         self.pods.append(Pod(name, address, port, self.plane.start(name, command, env | variables, host)))
-        self.retry(self.plane.mark_rolled_out, kind, workload_name)
+        self.retry(self.plane.mark_rolled_out, kind, workload_name, nodes=SPEAKER_COUNT)
         return self.pods[-1]
 
     def start_operator(self, **variables):
@@ -119,7 +121,7 @@ class Cluster:
         def is_done():
             for kind in "Deployment", "DaemonSet":
                 for workload in self.api.list(kind, NAMESPACE):
-                    self.plane.mark_rolled_out(kind, workload["metadata"]["name"], nodes=3)
+                    self.plane.mark_rolled_out(kind, workload["metadata"]["name"], nodes=SPEAKER_COUNT)
             return self.counts()[request] and "frr-k8s" in str(self.api.get("DaemonSet", "speaker", NAMESPACE)["spec"])
 
         wait_until(is_done, f"the log has {request}", interval=0.5, tolerating=API_ERRORS)
@@ -228,8 +230,7 @@ def use_optional_features(cluster):
     cluster.retry(cluster.api.patch, "MetalLB", "metallb", spec={"bgpBackend": "frr-k8s", "extensions": extensions})
 
     def find_binding():
-        # The controller marks Pods only with three speakers.
-        cluster.retry(cluster.plane.mark_rolled_out, "DaemonSet", "speaker", nodes=3)
+        cluster.retry(cluster.plane.mark_rolled_out, "DaemonSet", "speaker", nodes=SPEAKER_COUNT)
         return cluster.api.find("ClusterRoleBinding", "metallb-node-failure")
 
     binding = wait_until(find_binding, "the operator has created the binding", interval=0.5)
