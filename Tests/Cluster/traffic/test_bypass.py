@@ -300,10 +300,10 @@ def test_the_rules_of_a_killed_speaker_expire_and_its_successor_removes_them(lab
     with faults.hidden_from_kubernetes(lab, services.owner), faults.isolated(lab, services.owner):
         wait_until(lambda: node in bypassing_nodes(lab), "the node bypasses the Pod", 30)
         time.sleep(20)
-        assert services.address in lab.on(node, "nft list table inet metallb-bypass"), "the speaker renews the elements"
+        assert "tcp" in lab.on(node, "nft list set inet metallb-bypass lease"), "the speaker renews the lease"
         with faults.paused(lab.processes(node, "kubelet")):
             faults.send(signal.SIGKILL, lab.processes(node, "speaker"))
-            wait_until(lambda: services.address not in lab.on(node, "nft list table inet metallb-bypass"), "they expire", 20)
+            wait_until(lambda: "tcp" not in lab.on(node, "nft list set inet metallb-bypass lease"), "it expires", 20)
         wait_until(lambda: node not in bypassing_nodes(lab), "the new speaker removes the table")
 
 

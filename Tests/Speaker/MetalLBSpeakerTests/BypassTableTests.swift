@@ -201,6 +201,18 @@ struct BypassTableTests {
     }
   }
 
+  @Test func `A renewal writes no translation again`() async throws {
+    try await withNetwork(.ipv4) { network in
+      var table = BypassTable.table(for: try network.table(), masqueradeMark: 0x20)
+      table.elements = { _, _ in
+        Issue.record("a translation was written")
+        return []
+      }
+      #expect(!TableWriter.update(from: table, to: table, isRenewal: true).isEmpty)
+      #expect(TableWriter.update(from: table, to: table, isRenewal: false).isEmpty)
+    }
+  }
+
   @Test func `The translations expire without a speaker`() async throws {
     try await withNetwork(.ipv4) { network in
       try await network.install(network.table(), lifetime: .milliseconds(1))

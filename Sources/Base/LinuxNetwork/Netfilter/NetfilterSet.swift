@@ -37,8 +37,8 @@ package struct NetfilterSet: Hashable, Sendable {
 
   package var name: String
   package var keyFields: [KeyField]
-  /// The lifetime of each element in the set.
-  package var timeout: Duration
+  /// The lifetime of each element in the set, or nil if they do not expire.
+  package var timeout: Duration?
   /// Whether each element specifies a range for every field of a concatenated key. Requires Linux 5.6.
   package var hasIntervals: Bool
   /// Whether each element has a verdict, for ``NetfilterExpression/dispatch(map:)``.
@@ -47,7 +47,7 @@ package struct NetfilterSet: Hashable, Sendable {
   package var valueFields: [KeyField]
 
   package init(
-    name: String, keyFields: [KeyField], timeout: Duration, hasIntervals: Bool = false,
+    name: String, keyFields: [KeyField], timeout: Duration? = nil, hasIntervals: Bool = false,
     isVerdictMap: Bool = false, valueFields: [KeyField] = []
   ) {
     self.valueFields = valueFields

@@ -52,7 +52,7 @@ package struct NetfilterTransaction: Sendable {
       writer.writeString(NFTA_SET_TABLE, table)
       writer.writeString(NFTA_SET_NAME, set.name)
       writer.writeInteger(NFTA_SET_ID, identifier)
-      var flags = NFT_SET_TIMEOUT.rawValue
+      var flags = set.timeout == nil ? 0 : NFT_SET_TIMEOUT.rawValue
       if set.hasIntervals { flags |= NFT_SET_INTERVAL.rawValue | NFT_SET_CONCAT.rawValue }
       if set.isVerdictMap {
         flags |= NFT_SET_MAP.rawValue
@@ -65,8 +65,9 @@ package struct NetfilterTransaction: Sendable {
       writer.writeInteger(NFTA_SET_FLAGS, flags)
       writer.writeInteger(NFTA_SET_KEY_TYPE, set.keyFields.dataType)
       writer.writeInteger(NFTA_SET_KEY_LEN, set.keyFields.length)
-      let milliseconds = set.timeout / .milliseconds(1)
-      writer.writeInteger(NFTA_SET_TIMEOUT, UInt64(max(1, milliseconds)))
+      if let timeout = set.timeout {
+        writer.writeInteger(NFTA_SET_TIMEOUT, UInt64(max(1, timeout / .milliseconds(1))))
+      }
       guard set.hasIntervals else { return }
       writer.writeNested(NFTA_SET_DESC) {
         $0.writeNested(NFTA_SET_DESC_CONCAT) {

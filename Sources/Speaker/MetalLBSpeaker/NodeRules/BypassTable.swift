@@ -5,7 +5,7 @@ import NodeRules
 /// The nftables table `inet metallb-bypass`, which exists only while a `Bypass` has translations.
 ///
 /// ```
-/// prerouting   -101  prerouting   looks up the destination of a new connection in `frontends`
+/// prerouting   -101  prerouting   while `lease` is valid, looks up a new connection's destination in `frontends`
 ///                    sources-N    returns unless the Service allows the client
 ///                    translate    sets kube-proxy's masquerade mark, and translates to a random backend
 ///              -100  kube-proxy translates all other connections
@@ -21,9 +21,14 @@ import NodeRules
 /// private, so the table does not rely on it to masquerade.
 enum BypassTable {
   static let name = "metallb-bypass"
-  /// It is short, because the backends become outdated once the speaker has died.
+  /// The lifetime of the lease. It is short, because the backends become outdated once the speaker has died.
   static let elementLifetime = Duration.seconds(15)
   static let renewalInterval = Duration.seconds(8)
+
+  /// The only elements that expire, so that a renewal costs the same for any number of Services.
+  private static let lease = [HostPort.Transport.tcp, .udp, .sctp].map {
+    TableElement(NetfilterElement([$0.rawValue]), in: "lease")
+  }
 
   /// A layout with everything that a bypass needs from the kernel.
   static var sample: TableLayout {
@@ -52,8 +57,9 @@ enum BypassTable {
         chains[family, default: [:]][ranges] = layout.addBranch("sources", rules)
       }
     }
-    return RuleTable(layout: layout, entries: bypass.translations, renewalInterval: renewalInterval)
-    {
+    return RuleTable(
+      layout: layout, entries: bypass.translations, renewalInterval: renewalInterval, lease: lease
+    ) {
       [chains] frontend, translation in
       let (family, key) = (
         frontend.address.family, frontend.address.bytes + frontend.port.keyFields
@@ -76,7 +82,10 @@ enum BypassTable {
   {
     var layout = TableLayout(name: name)
     guard !backendCounts.isEmpty else { return layout }
-    var dispatch: [TableLayout.Rule] = []
+    layout.sets = [NetfilterSet(name: "lease", keyFields: [.transportProtocol], timeout: lifetime)]
+    var dispatch: [TableLayout.Rule] = [
+      [.load(.transportProtocol), .lookup(set: "lease", isContained: false), .verdict(.return)]
+    ]
     for family in AddressFamily.allCases {
       guard let count = backendCounts[family] else { continue }
       var rules: [TableLayout.Rule] = [[.setMark(.packet, mark, mask: mark)]]
@@ -84,8 +93,7 @@ enum BypassTable {
         let map = backendMap(number, family)
         layout.sets.append(
           NetfilterSet(
-            name: map, keyFields: keyFields(family), timeout: lifetime,
-            valueFields: [.address(family), .port]))
+            name: map, keyFields: keyFields(family), valueFields: [.address(family), .port]))
         rules.append(
           [.load(.random(below: UInt32(number))), .compare([0, 0, 0, 0])] + loadKey(family)
             + [.translateDestination(map: map, family)])
@@ -93,7 +101,7 @@ enum BypassTable {
       layout.chains.append(.init(name("translate", family), rules))
       let map = name("frontends", family)
       layout.sets.append(
-        NetfilterSet(name: map, keyFields: keyFields(family), timeout: lifetime, isVerdictMap: true)
+        NetfilterSet(name: map, keyFields: keyFields(family), isVerdictMap: true)
       )
       dispatch.append(loadKey(family) + [.dispatch(map: map)])
     }

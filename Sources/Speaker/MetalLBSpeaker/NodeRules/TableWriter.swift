@@ -75,6 +75,8 @@ package struct RuleTable<Key: Hashable & Sendable, Value: Equatable & Sendable>:
   var entries: [Key: Value] = [:]
   /// All elements are renewed together, and rarely, because each transaction makes a running `iptables-save` start over.
   var renewalInterval = Duration.zero
+  /// Elements on which all rules depend. If there are any, only they expire and are renewed.
+  var lease: [TableElement] = []
   var elements: @Sendable (Key, Value) -> [TableElement] = { _, _ in [] }
 }
 
@@ -143,7 +145,7 @@ package struct TableWriter<Key: Hashable & Sendable, Value: Equatable & Sendable
     }
     var replacement = removal
     table.layout.create(in: &replacement)
-    for (set, elements) in Self.bySet(table.entries.flatMap(table.elements)) {
+    for (set, elements) in Self.bySet(table.entries.flatMap(table.elements) + table.lease) {
       replacement.add(elements, to: set)
     }
     try socket.commit(replacement)
@@ -151,19 +153,27 @@ package struct TableWriter<Key: Hashable & Sendable, Value: Equatable & Sendable
     return true
   }
 
-  private static func update(
+  static func update(
     from old: RuleTable<Key, Value>, to new: RuleTable<Key, Value>, isRenewal: Bool
   ) -> NetfilterTransaction {
     var transaction = NetfilterTransaction(table: new.layout.name, family: new.layout.family)
+    let renewsEntries = isRenewal && new.lease.isEmpty
     var (removed, added) = (Set<TableElement>(), Set<TableElement>())
-    for (key, value) in old.entries where isRenewal || new.entries[key] != value {
-      removed.formUnion(old.elements(key, value))
-    }
-    for (key, value) in new.entries where isRenewal || old.entries[key] != value {
-      added.formUnion(new.elements(key, value))
+    // Comparing two copies of one dictionary takes constant time.
+    if renewsEntries || old.entries != new.entries {
+      for (key, value) in old.entries where renewsEntries || new.entries[key] != value {
+        removed.formUnion(old.elements(key, value))
+      }
+      for (key, value) in new.entries where renewsEntries || old.entries[key] != value {
+        added.formUnion(new.elements(key, value))
+      }
     }
     // Adding an element that exists does not extend its lifetime.
-    let unchanged = isRenewal ? [] : added.intersection(removed)
+    let unchanged = renewsEntries ? [] : added.intersection(removed)
+    if isRenewal {
+      removed.formUnion(old.lease)
+      added.formUnion(new.lease)
+    }
     for (name, rules) in new.layout.branches where old.layout.branches[name] == nil {
       transaction.add(NetfilterChain(name: name), rules: rules)
     }
