@@ -5,6 +5,8 @@ package enum Layer2Command: Hashable, Sendable {
   /// Reply for the address on the selected interfaces, including those that appear later. Gratuitous frames are sent
   /// only where the address is newly announced.
   case announce(IPAddress, NameSelection, AddressOptions)
+  /// Probe an address that is about to be announced, so that `announce` need not wait. This needs no withdrawal.
+  case probeEarly(IPAddress, NameSelection)
   /// Stop sending frames for the address.
   case withdraw(IPAddress)
   /// Keep replying until the next owner announces the address or the timeout expires. An event reports the outcome.
@@ -26,6 +28,7 @@ extension Layer2Responder {
     switch command {
     case .announce(let address, let interfaces, let options):
       announce(address, on: interfaces, options: options, now: now)
+    case .probeEarly(let address, let interfaces): probeEarly(address, on: interfaces, now: now)
     case .withdraw(let address): withdraw(address)
     case .transfer(let address, let timeout): transfer(address, until: now + timeout, now: now)
     case .watch(let address, let interfaces): watch(address, on: interfaces, now: now)

@@ -7,6 +7,7 @@ import Timekeeping
 /// | Timer | Duration | Source |
 /// |---|---|---|
 /// | probe interval, and wait after the last probe | 100 ms | our choice; RFC 5227 §1.1 uses seconds |
+/// | lifetime of the result of early probing | 2 s | ANNOUNCE_WAIT of RFC 5227 §1.1 |
 /// | delay before rechecking an unknown host's claim | 1 s | ``UnknownClaimants`` |
 /// | delay before accepting such a claim while a peer is partitioned | 30 s | ``UnknownClaimants`` |
 /// | peer query interval per interface | 500 ms, with backoff while new hosts make claims | ``reservePeerQuerySlot(on:now:)`` |
@@ -18,6 +19,7 @@ import Timekeeping
 extension Layer2Responder {
   package static let probeCount = 3
   package static let probeInterval = Duration.milliseconds(100)
+  private static let earlyProbingLifetime = Duration.seconds(2)
   package static let inUseProbeInterval = Duration.milliseconds(500)
   /// The number of unanswered probes required to conclude that a conflicting host has released an address.
   static let releaseProbeCount = 10
@@ -108,6 +110,8 @@ extension Layer2Responder {
     guard let entry = entries[address], interface.isSelected(by: entry.interfaceSelection) else {
       return
     }
+    // The regular probing finds out who the host is.
+    guard entry.earlyProbing == nil else { return withdraw(address) }
     let peer = peerTable[sender]
     // Speakers that reply on behalf of this node use its previous MAC address until they learn the new one.
     guard peer != nil || !previousMACAddresses.contains(sender) else { return }
@@ -243,6 +247,16 @@ extension Layer2Responder {
 
   // MARK: Probes
 
+  /// Probes an address without announcing it. An `announce` that follows in time uses these probes instead of its own,
+  /// unless any host has claimed the address.
+  package mutating func probeEarly(
+    _ address: IPAddress, on selection: NameSelection, now: ContinuousClock.Instant
+  ) {
+    guard entries[address] == nil else { return }
+    announce(address, on: selection, options: AddressOptions(probesFirst: true), now: now)
+    entries[address]?.earlyProbing = .running
+  }
+
   mutating func setTimer(_ address: IPAddress, due: ContinuousClock.Instant) {
     lastGeneration += 1
     entries[address]?.timerGeneration = lastGeneration
@@ -305,9 +319,16 @@ extension Layer2Responder {
       guard sent >= entry.requiredProbeCount else {
         return advanceProbing(address, entry, probesSent: sent, now: now)
       }
-      entry.stage = .announced
-      replaceEntry(for: address, with: entry, now: now)
-      pendingEvents.append(.announcedAfterProbing(address))
+      switch entry.earlyProbing {
+      case .running:
+        entries[address]?.earlyProbing = .passed
+        setTimer(address, due: now + Self.earlyProbingLifetime)
+      case .passed: withdraw(address)
+      case nil:
+        entry.stage = .announced
+        replaceEntry(for: address, with: entry, now: now)
+        pendingEvents.append(.announcedAfterProbing(address))
+      }
       return []
     }
   }

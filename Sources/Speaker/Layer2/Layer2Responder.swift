@@ -60,6 +60,8 @@ package struct Layer2Responder: Sendable {
     var unknownClaimants = UnknownClaimants()
     /// Whether probing has found that another host uses the address.
     var wasInUse = false
+    /// The progress of ``Layer2Responder/probeEarly(_:on:now:)``, or nil once the address has been announced.
+    var earlyProbing: EarlyProbing?
     /// Whether a request is scheduled to recheck the claims to an announced address.
     var isRecheckScheduled = false
     /// The deadline of a transfer, and the first unknown host that claimed the address during it.
@@ -76,6 +78,8 @@ package struct Layer2Responder: Sendable {
       sendsReplies && interface.isSelected(by: interfaceSelection)
     }
   }
+
+  enum EarlyProbing { case running, passed }
 
   enum Stage: Hashable {
     case announced
@@ -146,6 +150,11 @@ package struct Layer2Responder: Sendable {
     _ address: IPAddress, on selection: NameSelection, options: AddressOptions = .init(),
     now: ContinuousClock.Instant
   ) {
+    if let early = entries[address], early.earlyProbing != nil {
+      entries[address]?.earlyProbing = nil
+      if early.earlyProbing == .passed { setTimer(address, due: now) }
+      if early.interfaceSelection != selection || !options.probesFirst { withdraw(address) }
+    }
     guard let old = entries[address] else {
       let stage: Stage = options.probesFirst ? .probing(sent: 0) : .announced
       let entry = Entry(interfaceSelection: selection, options: options, stage: stage)

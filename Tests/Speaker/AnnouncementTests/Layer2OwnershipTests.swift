@@ -25,7 +25,7 @@ import Testing
     _ ownership: inout Layer2Ownership, members: Set<String>, after time: Duration,
     service: ServiceInfo? = nil, advertisement: ConfiguredL2Advertisement = .everywhere,
     interfaces: LocalInterfaces = LocalInterfaces(["eth0": .usable([.ipv4])]),
-    partitionedNodes: Set<String> = ["node3"]
+    partitionedNodes: Set<String> = ["node3"], pendingAddresses: Set<IPAddress> = []
   ) -> Layer2Ownership.Change? {
     let nodes = ["node1", "node2", "node3"].map {
       ($0, NodeState(labels: ["zone": $0 == "node1" ? "a" : "b"]))
@@ -33,16 +33,18 @@ import Testing
     var cluster = ClusterView(nodes: Dictionary(uniqueKeysWithValues: nodes), members: members)
     for node in partitionedNodes.subtracting(members) { cluster.nodes[node]?.isPartitioned = true }
     ownership.resetElections(cluster)
+    var snapshot = ServiceSnapshot(
+      service?.key ?? serviceKey, service ?? ServiceInfo(key: serviceKey, addresses: [address]),
+      endpoints: UsableEndpoints(hasAny: true, nodes: []),
+      configuration: ValidatedConfiguration(pools: [
+        ConfiguredPool(
+          name: "gold", source: .testObject,
+          ranges: ["192.168.1.0/24", "fd98::/64"].compactMap { AddressRange($0) },
+          l2Advertisements: [advertisement])
+      ]))
+    snapshot.pendingAddresses = pendingAddresses
     return ownership.reconcile(
-      ServiceSnapshot(
-        service?.key ?? serviceKey, service ?? ServiceInfo(key: serviceKey, addresses: [address]),
-        endpoints: UsableEndpoints(hasAny: true, nodes: []),
-        configuration: ValidatedConfiguration(pools: [
-          ConfiguredPool(
-            name: "gold", source: .testObject,
-            ranges: ["192.168.1.0/24", "fd98::/64"].compactMap { AddressRange($0) },
-            l2Advertisements: [advertisement])
-        ])), cluster: cluster, interfaces: interfaces, now: start + time)
+      snapshot, cluster: cluster, interfaces: interfaces, now: start + time)
   }
 
   @discardableResult
@@ -187,6 +189,21 @@ import Testing
     #expect(
       edited.commands == [.announce(address, .named(["eth0"]), .init())])
     #expect(edited.addresses == [address])
+  }
+
+  @Test(arguments: [true, false], [true, false])
+  func `A new address is probed once during the wait for kube-proxy`(isNew: Bool, detects: Bool) {
+    var (ownership, advertisement) = (ownership(), ConfiguredL2Advertisement.everywhere)
+    advertisement.detectsDuplicateAddresses = detects
+    ownership.updateAddresses(from: isNew ? [] : nil, to: [address], now: start)
+    let commands = [[address], [address], []].map { (pending: Set) in
+      reconcile(
+        &ownership, members: ["node1"], after: .zero, advertisement: advertisement,
+        pendingAddresses: pending)?.commands
+    }
+    let probes = isNew && detects
+    #expect(commands[0] == (probes ? [.probeEarly(address, .all)] : []) && commands[1] == [])
+    #expect(commands[2] == [.announce(address, .all, .init(probesFirst: probes))])
   }
 
   @Test func `Disabling duplicate detection announces a probed address immediately`() throws {

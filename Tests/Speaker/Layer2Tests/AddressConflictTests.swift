@@ -101,6 +101,40 @@ import Testing
     #expect(try respondsTo(text, responder))
   }
 
+  @Test(arguments: ["10.98.0.150", "fd98::1000"], [150, 1000, 2299, 2301])
+  func `Early probes replace the regular ones for two seconds`(text: String, wait: Int) throws {
+    var (responder, target, time) = (
+      try responder(), try address(text), Duration.milliseconds(wait)
+    )
+    responder.perform(.probeEarly(target, .all), now: start)
+    var probes = run(&responder, until: time)
+    #expect(try !respondsTo(text, responder) && responder.takeEvents().isEmpty)
+    #expect(responder.handles(target) == (wait < 2300))
+    responder.announce(target, on: .all, options: .init(probesFirst: true), now: start + time)
+    let end = wait < 2300 ? max(time, .milliseconds(300)) : time + .milliseconds(300)
+    probes += run(&responder, from: time, until: end)
+    #expect(probes == [0, 100, 200] + (wait < 2300 ? [] : [2301, 2401, 2501]))
+    #expect(responder.takeEvents() == [.announcedAfterProbing(target)])
+    _ = run(&responder, from: end, until: .seconds(10))
+    #expect(try respondsTo(text, responder) && responder.takeEvents().isEmpty)
+  }
+
+  @Test(arguments: [150, 900, nil])
+  func `A claim or other interfaces discard early probes`(claimTime: Int?) throws {
+    var (responder, target) = (try responder(), try address("10.98.0.150"))
+    responder.perform(.probeEarly(target, claimTime == nil ? .named(["eth1"]) : .all), now: start)
+    let time = Duration.milliseconds(claimTime ?? 900)
+    _ = run(&responder, until: time)
+    if claimTime != nil {
+      let frame = try claimFrame(for: "10.98.0.150", by: Self.conflictingMAC)
+      #expect(receive(frame, &responder, at: time) == [])
+    }
+    responder.announce(
+      target, on: .all, options: .init(probesFirst: true), now: start + .seconds(1))
+    #expect(run(&responder, from: .seconds(1), until: .milliseconds(1299)) == [1000, 1100, 1200])
+    #expect(try !respondsTo("10.98.0.150", responder))
+  }
+
   @Test func `Probes have an unspecified source so that they update no cache`() throws {
     var responder = try responder()
     for text in ["10.98.0.150", "fd98::1000"] {

@@ -95,6 +95,7 @@ final class FakeLayer2Daemon: Layer2Backend {
     switch command {
     case .announce(let address, let interfaces, let options):
       announce(address, interfaces: interfaces, options: options)
+    case .probeEarly: break
     case .withdraw(let address):
       updateState {
         $0.announcedAddresses[address] = nil

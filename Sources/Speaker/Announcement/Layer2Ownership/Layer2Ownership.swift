@@ -126,9 +126,10 @@ package struct Layer2Ownership: Sendable {
       electionCache.result(
         for: $0, snapshot.endpoints, cluster, policy, electsLeader: !owners.recordsOwners(for: key))
     }
+    let decision = policy.decide(
+      snapshot, cluster: cluster, owners: owners, cachedElection: election)
     var outcome = Outcome.applying(
-      policy.decide(snapshot, cluster: cluster, owners: owners, cachedElection: election),
-      pendingAddresses: snapshot.pendingAddresses, interfaces: interfaces)
+      decision, pendingAddresses: snapshot.pendingAddresses, interfaces: interfaces)
     // An announced address stays announced until its next owner is decided.
     if outcome == .withheld(.ownerUndecided), let previous, previous.announcement != nil {
       outcome = previous
@@ -160,6 +161,12 @@ package struct Layer2Ownership: Sendable {
     var commands = changes.map { command(for: $0, outcome, now: now) }
     commands += commandsToStopWatching(previous: previous, current: outcome)
     commands += updateProxiedAddresses(proxied ?? [:], for: key, cluster)
+    if outcome == .withheld(.kubeProxyPending), previous != outcome,
+      case .announce(let next) = decision, next.settings.detectsDuplicates
+    {
+      commands += next.addresses.filter { duplicateDetector.isNew($0, now: now) }
+        .map { .probeEarly($0, next.settings.interfaces) }
+    }
 
     let previousAddresses = addresses(of: key)
     var active = outcome.announcement?.addresses ?? []
