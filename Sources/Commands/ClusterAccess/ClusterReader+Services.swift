@@ -2,6 +2,7 @@ import ChangePlanning
 package import ClusterModel
 import ErrorText
 package import KubernetesAPI
+import MetalLBAPI
 import KubernetesClient
 import ServiceAssignment
 
@@ -22,6 +23,10 @@ extension ClusterReader {
     if objects.pods?.isEmpty == true, service.spec?.selector?.isEmpty == false {
       objects.namespacePods = try await list(Pod.self, in: name.namespace, reportsFailure: false)
         .value
+    }
+    if cluster.components?.podMarking == .automatic {
+      objects.namespaceServices =
+        try await list(Service.self, in: name.namespace, reportsFailure: false).value ?? []
     }
     if let owner = AnnouncementModel(cluster).owners(of: objects).nodes.first?.name {
       objects.ownerNodePods = try await list(

@@ -63,6 +63,16 @@ import Testing
         == true)
   }
 
+  @Test(arguments: ["web", "other"])
+  func `A UDP port of another Service counts if it selects the same Pods`(app: String) {
+    var (objects, other) = (ShopCluster().serviceObjects, ShopCluster.service("dns", []))
+    objects.pods = [Pod(metadata: ObjectMeta(name: "web-1", labels: ["app": "web"]))]
+    other.spec?.selector = ["app": app]
+    other.spec?.ports = [.init(name: "dns", protocol: .udp, port: 53)]
+    objects.namespaceServices = [objects.service, other]
+    #expect(objects.hasPodBehindDatagramPort == (app == "web"))
+  }
+
   @Test func `Status has one line for each kind of traffic`() {
     var shop = routed()
     shop.l2Advertisements = [ShopCluster.l2Advertisement("gold")]

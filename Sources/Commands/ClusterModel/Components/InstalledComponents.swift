@@ -36,7 +36,7 @@ package struct InstalledComponents: Sendable, Hashable {
   /// The tolerations of the speakers, or nil if their DaemonSet is unknown.
   private(set) var speakerTolerations: [Toleration]?
   /// The form in which the controller marks the Pods of failed nodes, and the operator's reason for leaving it off.
-  private(set) var podMarking: PodMarking?
+  package private(set) var podMarking: PodMarking?
   private(set) var podMarkingObstacle: PodMarking.Obstacle?
   /// The Helm release that has installed the operator, if any.
   package private(set) var helmRelease: String?

@@ -11,6 +11,8 @@ package struct ServiceObjects: Sendable {
   package var pods: [Pod]? = []
   /// All Pods in the namespace, which are read only if the selector matches no Pod. Nil if the user may not read them.
   package var namespacePods: [Pod]?
+  /// All Services in the namespace, which are read only if they can delay the marking of a failed node's Pods.
+  package var namespaceServices: [Service] = []
   /// The Service's events in chronological order.
   package var events: [Event] = []
   /// The Pods on the node that announces the Service, or nil if the user may not read them.
@@ -36,6 +38,17 @@ package struct ServiceObjects: Sendable {
   /// The Service's TCP port numbers. Only TCP ports can be probed.
   package var tcpPorts: [Int] {
     ports.filter { $0.effectiveProtocol == .tcp }.map(\.port)
+  }
+
+  /// Whether any Service of the Pods has a UDP or SCTP port.
+  package var hasPodBehindDatagramPort: Bool {
+    let sharers = namespaceServices.filter { other in
+      guard let selector = other.spec?.selector, !selector.isEmpty else { return false }
+      return knownPods.contains { LabelSelector(matchLabels: selector).matches($0.metadata.labels) }
+    }
+    return (ports + sharers.flatMap { $0.spec?.ports ?? [] }).contains {
+      $0.effectiveProtocol != .tcp
+    }
   }
 
   /// The endpoints that can receive traffic, or nil if the user may not read the EndpointSlices.

@@ -58,7 +58,7 @@ extension ServiceChecker {
   private var backends: FailoverModel.Backends {
     var backends = FailoverModel.Backends()
     backends.allowsBypass = !service.service.bypassablePorts.isEmpty
-    backends.hasDatagramPort = service.ports.contains { $0.effectiveProtocol != .tcp }
+    backends.hasDatagramPort = service.hasPodBehindDatagramPort
     backends.pods = service.knownPods.filter(\.isReady)
     let controlPlane = cluster.knownNodes.filter {
       $0.metadata.labels[NodeLabel.controlPlane] != nil
