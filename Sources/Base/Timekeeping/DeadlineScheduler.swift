@@ -2,17 +2,20 @@ internal import Synchronization
 
 /// Invokes callbacks at deadlines on the system's monotonic clock.
 ///
-/// Nearly all deadlines, such as request timeouts, are removed before they expire. They therefore share one sleeping
-/// task, because a timer per request would cost more than processing the request's JSON.
+/// Nearly all deadlines, such as request timeouts, are removed before they expire. They therefore share one timer,
+/// because a timer per request would cost more than processing the request's JSON.
 final class DeadlineScheduler: Sendable {
   private struct State {
     var lastID: UInt64 = 0
     var entries: [UInt64: (deadline: ContinuousClock.Instant, expire: @Sendable () -> Void)] = [:]
-    /// The earliest scheduled wake-up time, or nil if no task is sleeping.
+    /// The earliest scheduled wake-up time, or nil if no timer is set.
     var nextWakeUpTime: ContinuousClock.Instant?
   }
 
   private let state = Mutex(State())
+  private let timer: TimeSource.Timer
+
+  init(timer: @escaping TimeSource.Timer) { self.timer = timer }
 
   /// Schedules a callback, and returns an ID that can be passed to ``remove(_:)``.
   func add(
@@ -32,16 +35,13 @@ final class DeadlineScheduler: Sendable {
   func remove(_ id: UInt64) { state.withLock { $0.entries[id] = nil } }
 
   private func scheduleWakeUp(at deadline: ContinuousClock.Instant) {
-    Task.detached {
-      try? await ContinuousClock().sleep(until: deadline)
-      self.fireExpiredDeadlines(wakeUpTime: deadline)
-    }
+    _ = timer(deadline) { self.fireExpiredDeadlines(wakeUpTime: deadline) }
   }
 
   private func fireExpiredDeadlines(wakeUpTime deadline: ContinuousClock.Instant) {
     let now = ContinuousClock.now
     let (expired, next) = state.withLock { state in
-      // Do nothing if this wake-up was superseded by the task for an earlier deadline.
+      // Do nothing if this wake-up was superseded by the timer for an earlier deadline.
       guard state.nextWakeUpTime == deadline else {
         return ([@Sendable () -> Void](), nil as ContinuousClock.Instant?)
       }

@@ -7,6 +7,11 @@
 /// The injectable clocks for code that performs I/O: a monotonic clock for deadlines and sleeping, and the wall clock
 /// for timestamps in objects. Tests pass a clock that they advance manually.
 package struct TimeSource: Sendable {
+  /// Calls an action at a deadline, and never before it returns. Returns a closure that cancels the call.
+  package typealias Timer =
+    @Sendable (ContinuousClock.Instant, @escaping @Sendable () -> Void) -> @Sendable () -> Void
+
+  package let schedule: Timer
   private let readNow: @Sendable () -> ContinuousClock.Instant
   private let readWallClock: @Sendable () -> Duration
   private let sleepUntil: @Sendable (ContinuousClock.Instant) async throws -> Void
@@ -20,14 +25,25 @@ package struct TimeSource: Sendable {
     readNow = { clock.now }
     readWallClock = timeSinceEpoch
     sleepUntil = { try await clock.sleep(until: $0, tolerance: nil) }
+    schedule = { deadline, action in
+      let task = Task.detached {
+        if (try? await clock.sleep(until: deadline, tolerance: nil)) != nil { action() }
+      }
+      return { task.cancel() }
+    }
+  }
+
+  /// Creates the system's clocks with the given timer.
+  package init(timer: @escaping Timer) {
+    readNow = { .now }
+    readWallClock = Self.systemTime
+    sleepUntil = { try await ContinuousClock().sleep(until: $0) }
+    schedule = timer
+    deadlineScheduler = DeadlineScheduler(timer: timer)
   }
 
   /// The system's clocks.
-  package static let system: TimeSource = {
-    var time = TimeSource(clock: ContinuousClock())
-    time.deadlineScheduler = DeadlineScheduler()
-    return time
-  }()
+  package static let system = TimeSource(timer: TimeSource(clock: ContinuousClock()).schedule)
 
   package var now: ContinuousClock.Instant { readNow() }
   /// The wall-clock time since the Unix epoch.

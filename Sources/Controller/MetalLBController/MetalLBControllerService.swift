@@ -43,7 +43,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
   ///     ready once its informers have synced. A standby replica is ready once another replica is the leader.
   package init(
     options: ControllerOptions, client: APIClient, metrics factory: any MetricsFactory,
-    time: TimeSource = .system, leaseTiming: LeaseTiming = LeaseTiming(), logger: Logger,
+    time: TimeSource = .eventLoop, leaseTiming: LeaseTiming = LeaseTiming(), logger: Logger,
     onReadinessChange: @escaping @Sendable (_ failure: String?) -> Void = { _ in }
   ) {
     self.options = options

@@ -26,16 +26,10 @@ struct Controller<Key: Hashable & Sendable>: ServiceLifecycle.Service {
       } catch is CancellationError {
         return
       }
-      await withTaskGroup(of: Void.self) { group in
-        group.addTask { await self.queue.run() }
-        await withTaskGroup(of: Void.self) { workers in
-          for _ in 0..<self.concurrency.workers {
-            workers.addTask(executorPreference: self.concurrency.executor) {
-              await self.runWorker()
-            }
-          }
+      await withTaskGroup(of: Void.self) { workers in
+        for _ in 0..<self.concurrency.workers {
+          workers.addTask(executorPreference: self.concurrency.executor) { await self.runWorker() }
         }
-        group.cancelAll()
       }
     } onGracefulShutdown: {
       self.queue.shutDown()

@@ -4,7 +4,7 @@ internal import Timekeeping
 /// A queue of keys that need to be reconciled.
 ///
 /// Adding never blocks or fails. A key that is queued or being processed is not queued twice (see `WorkQueueCore` for
-/// the rules). Create a queue with ``Manager/makeQueue(maximumDelay:)``. The manager also runs it.
+/// the rules). Create a queue with ``Manager/makeQueue(maximumDelay:)``.
 package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   private struct State {
     var core: WorkQueueCore<Key>
@@ -12,9 +12,8 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     var nextWaiterID: UInt64 = 0
     /// The workers waiting for a key, in order of arrival.
     var waiters: [(id: UInt64, continuation: CheckedContinuation<Key?, Never>)] = []
-    /// Wakes ``run()`` when the due time of the next delayed key changes.
-    var wakeUp: AsyncStream<Void>.Continuation?
-    var nextDueTime: ContinuousClock.Instant?
+    /// The timer for the next delayed key.
+    var timer: (due: ContinuousClock.Instant, cancel: @Sendable () -> Void)?
   }
 
   private let state: Mutex<State>
@@ -129,26 +128,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
       return state.waiters
     }
     for waiter in waiters { waiter.continuation.resume(returning: nil) }
-  }
-
-  /// Queues delayed keys as they become due, until the task is canceled.
-  package func run() async {
-    while !Task.isCancelled {
-      // Each iteration needs a new stream, because canceling a wait finishes the stream.
-      let (wakes, alarm) = AsyncStream.makeStream(
-        of: Void.self, bufferingPolicy: .bufferingNewest(1))
-      let due = state.withLock { state in
-        state.wakeUp = alarm
-        return state.nextDueTime
-      }
-      await withTaskGroup(of: Void.self) { group in
-        group.addTask { for await _ in wakes { return } }
-        if let due { group.addTask { [time] in try? await time.sleep(until: due) } }
-        await group.next()
-        group.cancelAll()
-      }
-      update { _ in }
-    }
+    update { _ in }
   }
 
   /// Applies a mutation to the `WorkQueueCore`, queues delayed keys that are due, and passes ready keys to waiting
@@ -157,13 +137,19 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     let hasWaiters = state.withLock { state in
       body(&state.core)
       let due = state.core.delayedCount == 0 ? nil : state.core.advance(to: time.now)
-      if due != state.nextDueTime {
-        state.nextDueTime = due
-        state.wakeUp?.yield()
+      let next = state.isShutDown ? nil : due
+      if next != state.timer?.due {
+        state.timer?.cancel()
+        state.timer = next.map { ($0, time.schedule($0) { [weak self] in self?.handleTimer() }) }
       }
       return state.core.queuedCount > 0 && !state.waiters.isEmpty
     }
     if hasWaiters { dispatchToWaiters() }
+  }
+
+  private func handleTimer() {
+    state.withLock { $0.timer.take() }?.cancel()
+    update { _ in }
   }
 
   private func dispatchToWaiters() {

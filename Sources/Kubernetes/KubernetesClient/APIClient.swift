@@ -49,7 +49,7 @@ package struct APIClient: Sendable {
   ///
   /// - Parameter userAgent: The name of the binary. The API server derives the default field manager from it.
   package init(
-    configuration: ClientConfiguration, userAgent: String = "metallb", time: TimeSource = .system
+    configuration: ClientConfiguration, userAgent: String = "metallb", time: TimeSource = .eventLoop
   ) {
     transport = Transport(configuration: configuration, userAgent: userAgent, time: time)
     namespace = configuration.namespace

@@ -1,6 +1,7 @@
-internal import NIOCore
+package import NIOCore
 internal import NIOPosix
 internal import Synchronization
+package import Timekeeping
 
 /// A task executor that runs jobs on the single event loop thread that owns all API server connections.
 ///
@@ -23,7 +24,7 @@ package final class EventLoopTaskExecutor: TaskExecutor {
   }
 
   private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-  let loop: any EventLoop
+  package let loop: any EventLoop
   private let schedule = Mutex(Schedule())
 
   private init() { loop = group.next() }
@@ -47,5 +48,15 @@ package final class EventLoopTaskExecutor: TaskExecutor {
     loop.scheduleTask(in: Self.pause) {
       for job in self.schedule.withLock({ $0.pausedJobs.take() }) ?? [] { self.run(job) }
     }
+  }
+}
+
+extension TimeSource {
+  /// The system's clocks, with timers on the loop of ``EventLoopTaskExecutor``. A task on that loop sets, cancels and
+  /// receives them without waking another thread.
+  package static let eventLoop = TimeSource { deadline, action in
+    let task = EventLoopTaskExecutor.shared.loop.scheduleTask(
+      in: TimeAmount(deadline - .now), action)
+    return { task.cancel() }
   }
 }

@@ -53,7 +53,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   /// - Parameter onReady: Called when a readiness check passes. A check never fails again after it has passed.
   package init(
     options: SpeakerOptions, client: APIClient, metrics factory: any MetricsFactory,
-    time: TimeSource = .system, logger: Logger,
+    time: TimeSource = .eventLoop, logger: Logger,
     onReady: @escaping @Sendable (ReadinessCheck) -> Void = { _ in }
   ) throws {
     self.init(
@@ -64,7 +64,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
 
   init(
     options: SpeakerOptions, client: APIClient, metrics factory: any MetricsFactory,
-    backends: SpeakerBackends, time: TimeSource = .system, logger: Logger,
+    backends: SpeakerBackends, time: TimeSource = .eventLoop, logger: Logger,
     onReady: @escaping @Sendable (ReadinessCheck) -> Void = { _ in }
   ) {
     self.options = options

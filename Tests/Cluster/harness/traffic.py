@@ -72,9 +72,9 @@ def fetch(
     return False
 
 
-def connects(address: str) -> bool:
+def connects(address: str, timeout: float = 0.9) -> bool:
     """Returns whether the first SYN is accepted. Unlike a request, a handshake cannot be reset by a move of the address."""
-    with contextlib.suppress(OSError), connect(address, 80, 0.9):
+    with contextlib.suppress(OSError), connect(address, 80, timeout):
         return True
     return False
 

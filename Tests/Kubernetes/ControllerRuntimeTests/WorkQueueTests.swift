@@ -18,21 +18,17 @@ import Timekeeping
   @Test func `delayed keys are delivered when their deadline is reached`() async {
     let clock = ManualClock()
     let queue = WorkQueue<String>(time: TimeSource(clock: clock))
-    await withTaskGroup(of: Void.self) { group in
-      group.addTask { await queue.run() }
-      queue.add("late", after: .seconds(10))
-      await clock.waitForSleepers()
-      queue.add("early", after: .seconds(5))
-      // The earlier key wakes the queue, which then sleeps until that key is due.
-      while clock.deadlines != [clock.start.advanced(by: .seconds(5))] { await Task.yield() }
-      clock.advance(by: .seconds(5))
-      #expect(await queue.next() == "early")
-      await clock.waitForSleepers()
-      #expect(clock.deadlines == [clock.start.advanced(by: .seconds(10))])
-      clock.advance(by: .seconds(5))
-      #expect(await queue.next() == "late")
-      group.cancelAll()
-    }
+    queue.add("late", after: .seconds(10))
+    await clock.waitForSleepers()
+    queue.add("early", after: .seconds(5))
+    // The timer for the earlier key replaces the other one.
+    while clock.deadlines != [clock.start.advanced(by: .seconds(5))] { await Task.yield() }
+    clock.advance(by: .seconds(5))
+    #expect(await queue.next() == "early")
+    await clock.waitForSleepers()
+    #expect(clock.deadlines == [clock.start.advanced(by: .seconds(10))])
+    clock.advance(by: .seconds(5))
+    #expect(await queue.next() == "late")
   }
 
   @Test func `the delay increases with each failure`() async {

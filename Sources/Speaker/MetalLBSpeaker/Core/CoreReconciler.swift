@@ -12,8 +12,8 @@ import Timekeeping
 /// Runs the `SpeakerStateMachine`: passes it the changes to objects and gossip, and performs its effects.
 ///
 /// Every input and its effects run to completion on this actor, which keeps them in order. Failover depends on that, so
-/// no effect waits for I/O. While the API server is unreachable, the informers' caches stay unchanged, and only gossip
-/// moves addresses.
+/// no effect waits for I/O. The actor runs on the event loop that receives the watches, so a change needs no other thread.
+/// While the API server is unreachable, the informers' caches stay unchanged, and only gossip moves addresses.
 actor CoreReconciler: Reconciler {
   enum Key: Hashable, Sendable {
     case service(NamespacedName)
@@ -30,7 +30,8 @@ actor CoreReconciler: Reconciler {
 
   nonisolated var queue: WorkQueue<Key> { core.queue }
   /// The second worker lets other keys proceed while kube-proxy's state is being read.
-  nonisolated let concurrency = ReconcileConcurrency(workers: 2)
+  nonisolated let concurrency = ReconcileConcurrency(
+    workers: 2, executor: EventLoopTaskExecutor.shared)
   /// The steps that ``SpeakerLifecycle`` must perform.
   nonisolated let shutdownSteps = AsyncStream.makeStream(of: SpeakerStateMachine.ShutdownStep.self)
   /// Opens once the configuration no longer keeps the speaker from being ready.

@@ -1,5 +1,6 @@
 import Announcement
 import AsyncHTTPClient
+import KubernetesClient
 import LinuxNetwork
 import NIOCore
 import NIOHTTP1
@@ -18,7 +19,7 @@ struct KubeProxyClient: Sendable {
   private static let httpClient = {
     var options = HTTPClient.Configuration()
     options.connectionPool.retryConnectionEstablishment = false
-    return HTTPClient(eventLoopGroupProvider: .singleton, configuration: options)
+    return HTTPClient(eventLoopGroup: EventLoopTaskExecutor.shared.loop, configuration: options)
   }()
 
   /// Returns the node's own addresses. Some monitoring setups bind the metrics port to one of them.
@@ -59,7 +60,12 @@ struct KubeProxyClient: Sendable {
       + nodeAddresses()
     {
       // A Node can also report an address that only NAT connects to it.
-      guard host.isLoopback || (try? RouteLookup(to: host))?.isLocal == true else { continue }
+      if !host.isLoopback {
+        let isLocal = try? await NetworkThread.run(name: "route") {
+          try RouteLookup(to: host).isLocal
+        }
+        guard isLocal == true else { continue }
+      }
       let origin = host.family == .ipv4 ? "http://\(host):10249" : "http://[\(host)]:10249"
       if let body = await Self.get(origin + path, timeout: timeout) {
         return (origin, String(decoding: body, as: UTF8.self))
@@ -79,7 +85,6 @@ struct KubeProxyClient: Sendable {
 
   static func get(_ url: String, timeout: TimeAmount = timeout) async -> [UInt8]? {
     guard let request = try? HTTPClient.Request(url: url) else { return nil }
-    // Collecting the body on the event loop wakes this task only once.
     let accumulator = ResponseAccumulator(request: request, maxBodySize: maximumBodySize)
     let task = httpClient.execute(
       request: request, delegate: accumulator, deadline: .now() + timeout)

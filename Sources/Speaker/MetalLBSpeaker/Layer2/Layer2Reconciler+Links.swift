@@ -2,6 +2,7 @@ import Timekeeping
 import Announcement
 import ClusterConfiguration
 import ControllerRuntime
+import KubernetesClient
 import Layer2
 import Layer2Transport
 import ServiceLifecycle
@@ -18,7 +19,7 @@ extension Layer2Reconciler {
           group.addTask {
             for await _ in backend.interfaceChanges { reconciler.handleInterfaceChange() }
           }
-          group.addTask {
+          group.addTask(executorPreference: EventLoopTaskExecutor.shared) {
             for await addressEvent in backend.events { reconciler.handle(addressEvent) }
           }
           try await backend.run()
