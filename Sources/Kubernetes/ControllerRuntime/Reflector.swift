@@ -125,7 +125,9 @@ actor Reflector<R: KubernetesResource> {
       }
       switch operation {
       case .list:
-        operation = perform(step(try await list()))
+        operation = try await withTaskExecutorPreference(listExecutor) {
+          perform(step(try await list()))
+        }
         inheritedVersion = nil
       case .watch(let options, let timeout):
         operation = try await watch(options, timeout: timeout)
@@ -140,6 +142,13 @@ actor Reflector<R: KubernetesResource> {
         return
       }
     }
+  }
+
+  /// Lists are decoded on the global executor, in parallel and without delaying the event loop. If this process also
+  /// writes the objects, they are decoded on the loop instead. Their updated versions are allocated on that thread, and
+  /// malloc reuses freed memory only within the same thread's arena.
+  private var listExecutor: any TaskExecutor {
+    ownWrites == nil ? globalConcurrentExecutor : EventLoopTaskExecutor.shared
   }
 
   private func step(_ event: WatchStateMachine<R>.Event) -> [Action] {
@@ -303,12 +312,7 @@ actor Reflector<R: KubernetesResource> {
       perform(step(.watchOpened))
       // A watch that was temporarily forbidden resumes without a new list.
       if !stateMachine.isStreamingList { setAvailability(.listed) }
-      // Decode on the global executor so that large lists of different kinds are decoded in parallel. If this process
-      // also writes the objects, decode them on the event loop instead. Their updated versions are allocated on that
-      // thread, and malloc reuses freed memory only within the same thread's arena.
-      let executor: any TaskExecutor =
-        ownWrites == nil ? globalConcurrentExecutor : EventLoopTaskExecutor.shared
-      let (operation, rest) = try await withTaskExecutorPreference(executor) {
+      let (operation, rest) = try await withTaskExecutorPreference(listExecutor) {
         var events = stream.makeAsyncIterator()
         return (try await readInitialEvents(&events), events)
       }
