@@ -248,7 +248,7 @@ extension Layer2Responder {
   // MARK: Probes
 
   /// Probes an address without announcing it. An `announce` that follows in time uses these probes instead of its own,
-  /// unless any host has claimed the address.
+  /// unless any host has claimed the address or an interface has changed.
   package mutating func probeEarly(
     _ address: IPAddress, on selection: NameSelection, now: ContinuousClock.Instant
   ) {

@@ -220,6 +220,7 @@ package struct Layer2Responder: Sendable {
     let old = interfaces.updateValue(interface, forKey: interface.index)
     if old == nil { gratuitousSchedules[interface.index] = GratuitousSchedule(timing: timing) }
     guard old != interface else { return }
+    for (address, entry) in entries where entry.earlyProbing != nil { withdraw(address) }
     if let old, old.macAddress != interface.macAddress { recordPreviousMACAddress(old) }
     let isAnnouncementValid =
       old.map { $0.announcementsRemainValid(afterChangingTo: interface) } ?? false

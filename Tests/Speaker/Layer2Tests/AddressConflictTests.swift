@@ -135,6 +135,18 @@ import Testing
     #expect(try !respondsTo("10.98.0.150", responder))
   }
 
+  @Test func `An interface that appears after early probes is probed too`() throws {
+    var (responder, target) = (try responder(), try address("10.98.0.150"))
+    responder.perform(.probeEarly(target, .named(["eth1"])), now: start)
+    #expect(run(&responder, until: .seconds(1)) == [])
+    let time = start + .seconds(1)
+    responder.update(
+      ResponderInterface(index: 2, name: "eth1", macAddress: mac(0x0e), linkLocalAddress: nil),
+      now: time)
+    responder.announce(target, on: .named(["eth1"]), options: .init(probesFirst: true), now: time)
+    #expect(run(&responder, from: .seconds(1), until: .seconds(2)) == [1000, 1100, 1200])
+  }
+
   @Test func `Probes have an unspecified source so that they update no cache`() throws {
     var responder = try responder()
     for text in ["10.98.0.150", "fd98::1000"] {
