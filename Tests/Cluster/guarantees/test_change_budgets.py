@@ -19,6 +19,7 @@ CHANGE_SECONDS = 2.5
 SETTLING_SECONDS = 5
 # The wakeups of one speaker, in addition to those at rest.
 BUDGETS = {"new Service": 68, "deletion": 38}
+STATUS = re.compile(r"Name:\t(.*?)\n.*^voluntary_ctxt_switches:\t(\d+)", re.DOTALL | re.MULTILINE)
 
 
 class Wakeups:
@@ -32,7 +33,7 @@ class Wakeups:
         for pid in self.pids:
             for file in pathlib.Path(f"/proc/{pid}/task").glob("*/status"):
                 with contextlib.suppress(OSError):
-                    name, count = re.search(r"Name:\t(.*?)\n.*^voluntary_ctxt_switches:\t(\d+)", file.read_text(), re.S | re.M).groups()
+                    name, count = STATUS.search(file.read_text()).groups()
                     counts[file, name] = int(count)
         return counts
 

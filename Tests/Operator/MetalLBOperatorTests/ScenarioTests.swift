@@ -31,7 +31,8 @@ import Testing
       let speaker = try #require(daemonSet.spec?.template)
       #expect(controller.spec.priorityClassName == spec.controllerConfig?.priorityClassName)
       #expect(controller.metadata.annotations == spec.controllerConfig?.annotations)
-      #expect(controller.spec.tolerations == spec.controllerTolerations)
+      #expect(
+        controller.spec.tolerations == spec.controllerTolerations.map { $0 + [.unreachableNode] })
       #expect(controller.spec.nodeSelector?["kubernetes.io/arch"] == "amd64")
       #expect(
         controller.spec.containers?.first?.resources?["limits"]
