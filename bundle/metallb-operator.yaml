@@ -1766,9 +1766,9 @@ spec:
                       bypass:
                         type: string
                         description: 'Whether this speaker can keep new connections away from the Pods of a failed node: "Active", "Disabled", or the reason why the bypass is inactive, such as "NoKubeProxy".'
-                      detectionSeconds:
-                        type: integer
-                        description: Longest time that this speaker needs to detect the crash of another node.
+                      detectionTime:
+                        type: string
+                        description: Longest time that this speaker needs to detect the crash of another node, such as "4s".
                       routers:
                         type: array
                         description: BGP peers with which this speaker has established a session.
@@ -1780,8 +1780,8 @@ spec:
                             peer:
                               type: string
                               description: Name of the BGPPeer.
-                            detectionSeconds:
-                              type: integer
+                            detectionTime:
+                              type: string
                               description: Longest time that the peer needs to detect the crash of this speaker's node. Omitted if the session has neither BFD nor a hold timer.
                             bfd:
                               type: string
@@ -3876,7 +3876,7 @@ spec:
                         - MarkNotReady
                       connections:
                         type: string
-                        description: 'How speakers protect connections during a failover: "Handover" (the default) or "Reset". With "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP flows, and new connections avoid the Pods of a failed node before Kubernetes detects the failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both features off, so the speakers do not need NET_ADMIN. With "Reset", Pods are marked as not ready only if failedNodePods is "MarkNotReady".'
+                        description: 'How speakers protect connections during a failover: "Handover" (the default) or "Reset". With "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP flows, and new connections avoid the Pods of a failed node before Kubernetes detects the failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both features off, so the speakers do not need NET_ADMIN. With "Reset", Pods are marked as not ready only if failedNodePods requests it.'
                         enum:
                         - Handover
                         - Reset

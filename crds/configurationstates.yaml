@@ -209,9 +209,9 @@ spec:
                         description: >-
                           Whether this speaker can keep new connections away from the Pods of a failed node: "Active",
                           "Disabled", or the reason why the bypass is inactive, such as "NoKubeProxy".
-                      detectionSeconds:
-                        type: integer
-                        description: Longest time that this speaker needs to detect the crash of another node.
+                      detectionTime:
+                        type: string
+                        description: Longest time that this speaker needs to detect the crash of another node, such as "4s".
                       routers:
                         type: array
                         description: BGP peers with which this speaker has established a session.
@@ -222,8 +222,8 @@ spec:
                             peer:
                               type: string
                               description: Name of the BGPPeer.
-                            detectionSeconds:
-                              type: integer
+                            detectionTime:
+                              type: string
                               description: >-
                                 Longest time that the peer needs to detect the crash of this speaker's node. Omitted if
                                 the session has neither BFD nor a hold timer.

@@ -1613,7 +1613,7 @@ spec:
                           failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless
                           admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both
                           features off, so the speakers do not need NET_ADMIN. With "Reset", Pods are marked as not
-                          ready only if failedNodePods is "MarkNotReady".
+                          ready only if failedNodePods requests it.
                         enum: [Handover, Reset]
                       drainOn:
                         type: array

@@ -21,12 +21,17 @@ package struct FailoverReport: Codable, Sendable, Hashable {
 
     /// The name of the BGPPeer.
     package var peer: String
-    /// The detection time, rounded up. Absent if the session has neither BFD nor a hold timer.
-    package var detectionSeconds: Int?
+    /// Absent if the session has neither BFD nor a hold timer.
+    private var detectionTime: String?
     package var bfd: BFDStatus?
 
+    /// The detection time, rounded up.
+    package var detectionSeconds: Int? {
+      detectionTime.flatMap { Duration(goDuration: $0) }?.secondsRoundedUp
+    }
+
     package init(peer: String, detectionSeconds: Int?, bfd: BFDStatus? = nil) {
-      (self.peer, self.detectionSeconds, self.bfd) = (peer, detectionSeconds, bfd)
+      (self.peer, detectionTime, self.bfd) = (peer, detectionSeconds.map { "\($0)s" }, bfd)
     }
   }
 
@@ -42,15 +47,21 @@ package struct FailoverReport: Codable, Sendable, Hashable {
   /// evidence of its own.
   package var dataPlane: DataPlane?
   package var bypass: BypassState?
-  /// The longest time that the speaker needs to detect a crash, rounded up.
-  package var detectionSeconds: Int?
+  private var detectionTime: String?
   /// The peers with which a session is or was established, sorted by name.
   package var routers: [Router]?
+
+  /// The longest time that the speaker needs to detect a crash, rounded up.
+  package var detectionSeconds: Int? {
+    get { detectionTime.flatMap { Duration(goDuration: $0) }?.secondsRoundedUp }
+    set { detectionTime = newValue.map { "\($0)s" } }
+  }
 
   package init(
     dataPlane: DataPlane? = nil, bypass: BypassState? = nil, detectionSeconds: Int? = nil
   ) {
-    (self.dataPlane, self.bypass, self.detectionSeconds) = (dataPlane, bypass, detectionSeconds)
+    (self.dataPlane, self.bypass) = (dataPlane, bypass)
+    self.detectionSeconds = detectionSeconds
   }
 }
 

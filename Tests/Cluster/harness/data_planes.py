@@ -129,7 +129,7 @@ def check_automatic_form(plane: ControlPlane) -> None:
             state = new_object("metallb.io/v1beta1", "ConfigurationState", f"speaker-{node}", NAMESPACE, labels)
             state["metadata"] |= owned_by(pod | {"apiVersion": "v1", "kind": "Pod"})
             api.apply(state)
-            failover = {"dataPlane": data_plane, "bypass": bypass, "detectionSeconds": 4}
+            failover = {"dataPlane": data_plane, "bypass": bypass, "detectionTime": "4s"}
             api.patch("ConfigurationState", f"speaker-{node}", status={"result": "Valid", "extensions": {"failover": failover}})
 
     def roll_out(kind: str, name: str) -> JSONObject:

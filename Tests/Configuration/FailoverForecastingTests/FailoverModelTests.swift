@@ -136,7 +136,7 @@ import Testing
       (90, .down, "up to 91 s, because BFD is down for peer router"),
       (nil, nil, "minutes or longer, because peer router has no BFD and no hold timer"),
       (6, .up, "up to 7 s, because peer router detects a crash with BFD"),
-      (1, .up, "up to 5 s, because the speakers need 4 s"), (.max, nil, "up to 86401 s"),
+      (1, .up, "up to 5 s, because the speakers need 4 s"), (9_000_000_000, nil, "up to 86401 s"),
     ] as [(Int?, BGPSessionState.BFDStatus?, String)])
   func `With BGP, the slowest router counts`(
     seconds: Int?, bfd: BGPSessionState.BFDStatus?, text: String

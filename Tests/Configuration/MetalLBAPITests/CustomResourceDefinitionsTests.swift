@@ -176,7 +176,10 @@ import Testing
       #expect(schema["type"] != "boolean", "\(path) must have named values")
       guard let first = schema["enum"]?[0]?.stringValue else { continue }
       let description = schema["description"]?.stringValue ?? ""
-      #expect(description.contains("\"\(first)\" (the default)"), "\(path)")
+      // For this field, the operator chooses a behavior that has no value of its own.
+      let defaultText =
+        path.hasSuffix(".failedNodePods") ? "If omitted," : "\"\(first)\" (the default)"
+      #expect(description.contains(defaultText), "\(path)")
     }
   }
 

@@ -1235,11 +1235,11 @@ spec:
         description: 'Whether this speaker can keep new connections away from the Pods of a failed node: "Active", "Disabled", or the reason why the bypass is inactive, such as "NoKubeProxy".'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
-      - path: extensions.failover.detectionSeconds
-        displayName: Detection Seconds
-        description: Longest time that this speaker needs to detect the crash of another node.
+      - path: extensions.failover.detectionTime
+        displayName: Detection Time
+        description: Longest time that this speaker needs to detect the crash of another node, such as "4s".
         x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
+        - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.failover.routers
         displayName: Routers
         description: BGP peers with which this speaker has established a session.
@@ -1248,11 +1248,11 @@ spec:
         description: Name of the BGPPeer.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
-      - path: extensions.failover.routers[0].detectionSeconds
-        displayName: Detection Seconds
+      - path: extensions.failover.routers[0].detectionTime
+        displayName: Detection Time
         description: Longest time that the peer needs to detect the crash of this speaker's node. Omitted if the session has neither BFD nor a hold timer.
         x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
+        - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.failover.routers[0].bfd
         displayName: BFD
         description: State of BFD, "Up" or "Down". Omitted if the BGPPeer has no bfdProfile.
@@ -1841,7 +1841,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.failover.connections
         displayName: Connections
-        description: 'How speakers protect connections during a failover: "Handover" (the default) or "Reset". With "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP flows, and new connections avoid the Pods of a failed node before Kubernetes detects the failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both features off, so the speakers do not need NET_ADMIN. With "Reset", Pods are marked as not ready only if failedNodePods is "MarkNotReady".'
+        description: 'How speakers protect connections during a failover: "Handover" (the default) or "Reset". With "Handover", open TCP connections survive when an address moves or a router rehashes its ECMP flows, and new connections avoid the Pods of a failed node before Kubernetes detects the failure. Speakers use nftables rules for this, and have the NET_ADMIN capability unless admission rejects it. Where these features cannot work, they stay inactive. "Reset" turns both features off, so the speakers do not need NET_ADMIN. With "Reset", Pods are marked as not ready only if failedNodePods requests it.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Handover
         - urn:alm:descriptor:com.tectonic.ui:select:Reset

@@ -81,8 +81,8 @@ extension FieldFilter {
                 "quarantined": .fields("address macAddress expirationTime"),
                 "contestedServices": .fields("service manager"),
                 "failover": .fields(
-                  "dataPlane bypass detectionSeconds",
-                  with: ["routers": .fields("peer detectionSeconds bfd")]),
+                  "dataPlane bypass detectionTime",
+                  with: ["routers": .fields("peer detectionTime bfd")]),
               ]),
           ])
       ]
