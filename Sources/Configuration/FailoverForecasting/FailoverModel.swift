@@ -8,7 +8,7 @@ package import MetalLBAPI
 /// 1. Traffic has to arrive at another node. See ``layer2(on:)`` and ``bgp(_:)``.
 /// 2. With the policy `Cluster`, that node has to avoid the Pods of the crashed node. See ``backends(_:on:)``.
 package struct FailoverModel: Sendable {
-  /// A kind of traffic in the ``summary``. The raw values appear in JSON output and in metrics.
+  /// A kind of traffic in the `summary`. The raw values appear in JSON output and in metrics.
   package enum Traffic: String, Sendable, Hashable, CaseIterable {
     case layer2, bgp
     /// Connections to cluster IPs, such as those of an ingress controller.
