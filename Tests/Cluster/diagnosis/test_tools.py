@@ -157,7 +157,7 @@ def test_watch_shows_one_change_of_owner_in_a_failover(lab, installation, cli, o
     owners = [entry for entry, _ in itertools.groupby(re.findall(r"(?m)^owner +(\S+) +(\S+)", watch.output))]
     assert len(owners) == 2, watch.output
     assert owners[0] == ("ok", owner)
-    assert f"from {owner} because that node failed (up to " in watch.output
+    assert f"from {owner} because that node failed (unannounced for up to " in watch.output
     wait_until(lambda: installation.announcing_node() == owner, "the address returns")
     run("kubectl wait --for=condition=Ready nodes --all --timeout=3m")
     cli.wait_until_working()

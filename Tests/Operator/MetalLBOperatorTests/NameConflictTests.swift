@@ -64,7 +64,10 @@ import Testing
           options: WriteOptions(fieldManager: "manager"))
       }
       let pull = ObjectKey(DaemonSet.resource, ComponentName.speakerImage, namespace: namespace)
-      let always = foreign.keys.filter { $0 != pull && $0 != ObjectKey(pools) }
+      // Without its own permission, the controller only marks no Pods. `PodMarkingPlanTests` checks that condition.
+      let always = foreign.keys.filter {
+        $0 != pull && $0 != ObjectKey(pools) && $0.name.name != NodeFailure.name
+      }
 
       func expectUnchanged() async throws {
         for (key, original) in foreign {
