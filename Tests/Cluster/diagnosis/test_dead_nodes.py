@@ -83,8 +83,9 @@ def test_explain_blames_only_the_crashed_node(lab, installation, is_avoided):
         eventually(lambda: check("web", "endpoints"), "explain reports the failed node")
         # The probes reach a random Pod.
         for _ in range(3):
-            check("routed", "endpoints", "router")
+            # The explanation ends at the first step that fails.
+            check("routed", "endpoints", *(["router"] if is_avoided else []))
             assert ("avoid" in check("web", "endpoints")) == is_avoided
         assert lab.next_hops(services.routed[0]) == len(lab.nodes)
         assert "downtime" not in cli.attempt("explain web").stdout
-        assert "downtime" not in cli.wait_for("explain web --history", "UNANNOUNCED").lower()
+        assert "downtime" not in cli.wait_for("explain web --history", "UNANNOUNCED", status=0 if is_avoided else 2).lower()
