@@ -101,6 +101,7 @@ nav:
   - configuration/home-networks.md
 - Operations:
   - operations/production.md
+  - operations/ingress.md
   - operations/cli-tools.md
   - operations/monitoring.md
   - operations/runbooks.md
@@ -121,9 +122,11 @@ nav:
   - Operator environment: reference/operator-environment.md
   - Helm values: reference/helm-values.md
   - reference/permissions.md
+  - reference/configuration-rules.md
   - reference/selection.md
   - reference/node-rules.md
   - reference/forecast.md
+  - reference/network-equipment.md
   - reference/limits.md
   - reference/release-contents.md
   - reference/tested.md
