@@ -8,7 +8,7 @@ import time
 import pytest
 import yaml
 
-from harness import NAMESPACE, ROOT, guide
+from harness import NAMESPACE, ROOT, faults, guide
 from harness.commands import Background, attempt, run
 from harness.installation import EXAMPLE_RANGE, Installation, operator_manifest
 from harness.lab import OLDER_MANIFEST_VERSION
@@ -79,17 +79,43 @@ def speaker_images(lab):
     return [pod["spec"]["containers"][0]["image"] for pod in lab.api.list("Pod", NAMESPACE, "component=speaker")]
 
 
-def drain(lab, administrator, address, node):
-    """Checks that the procedure moves the address, and evicts no Pod until the node's connections have closed."""
-    with contextlib.ExitStack() as stack:
-        with Streams([address]) as streams:
-            procedure = stack.enter_context(Background(administrator.script("Drain and reboot a node")))
-            wait_until(lambda: procedure.require_running() or lab.cached_owner(address) != node, "the address has moved")
-            assert not streams.broken()
-            procedure.require_running()
-            assert "evicting" not in procedure.output
-        assert procedure.process.wait(300) == 0, procedure.output
+def wait_for_handover():
+    wait_until(lambda: re.search("(?m)^handover +ok", attempt("metallb explain web").stdout), "handover covers the Service")
+
+
+def drain_and_reboot(lab, administrator, address, node):
+    """Checks that open connections do not stall the drain, and that the reboot costs at most half a second of requests."""
+    assert re.search(rf"{address} +layer2 +\S+ +on shutdown", run(administrator.script("Preview a drain")))
+    with losing_no_request(address), Streams([address]):
+        assert f"node/{node} drained" in run(administrator.script("Drain and reboot a node"))
     assert not lab.api.list("Pod", labels="app=web", fields=f"spec.nodeName={node}")
+    assert lab.owner(address) == node
+
+    with Requests([address], rate=20, connect_timeout=3, timeout=30) as requests:
+        with faults.powered_off(lab, node):
+            requests.wait_for_recovery()
+            assert lab.cached_owner(address) != node
+        administrator.follow("Return a node to service")
+        wait_until(lambda: lab.cached_owner(address) == node, "the address has returned", 180)
+        run("kubectl rollout status deployment/web --timeout=3m")
+    assert len(requests.failures()) <= 10, requests.failures()
+
+
+def drain_with_long_sessions(lab, administrator, address, node):
+    """Checks that the node is drained before the wait, which lasts until the sessions with the other Pods have closed."""
+    heading = "Wait for long sessions"
+    with contextlib.ExitStack() as stack:
+        with Streams([address], 30) as streams:
+            procedure = stack.enter_context(Background(administrator.script(heading)))
+            procedure.wait_for_output(f"node/{node} drained", 300)
+            assert lab.cached_owner(address) != node
+            assert not lab.api.list("Pod", labels="app=web", fields=f"spec.nodeName={node}")
+            assert streams.broken()[address] < 30, "only the sessions with the evicted Pod end"
+            assert attempt(f"metallb plan --drain {node} --wait 0").returncode == 3
+            procedure.require_running()
+        assert procedure.process.wait(300) == 0, procedure.output
+    [shown] = guide.sections(PAGE, "text")[heading]
+    assert shown.replace(EXAMPLE_NODE, node) in procedure.output
 
 
 @pytest.mark.timeout(1800)
@@ -117,8 +143,6 @@ def test_every_procedure_works_and_interrupts_traffic_only_where_the_page_warns(
     administrator.follow("Upgrade")
 
     with losing_no_connection(address):
-        administrator.follow("Settings")
-        installation.wait_until_available()
         administrator.follow("Restart the speakers", "Alerts")
     groups = yaml.safe_load((tmp_path / "metallb-rules.yaml").read_text())["groups"]
     assert "MetalLBSpeakersAbsent" in [rule.get("alert") for group in groups for rule in group["rules"]]
@@ -131,9 +155,17 @@ def test_every_procedure_works_and_interrupts_traffic_only_where_the_page_warns(
     assert api.wait_for_addresses("web") == [address]
 
     node = administrator.values[EXAMPLE_NODE] = lab.wait_for_default_owner(address)
-    wait_until(lambda: re.search("(?m)^handover +ok", attempt("metallb explain web").stdout), "handover covers the Service")
+    wait_for_handover()
+    drain_and_reboot(lab, administrator, address, node)
+    run("metallb status --wait 3m")
+
+    with losing_no_connection(address):
+        administrator.follow("Move addresses when a node is cordoned")
+        installation.wait_until_available()
+    lab.wait_for_default_owner(address)
+    wait_for_handover()
     with losing_no_request(address):
-        drain(lab, administrator, address, node)
+        drain_with_long_sessions(lab, administrator, address, node)
     with losing_no_connection(address):
         administrator.follow("Return a node to service")
         wait_until(lambda: lab.cached_owner(address) == node, "the address has returned")
