@@ -173,6 +173,16 @@ class Prometheus(_Server):
         return all(self._request("query_range", query=query, **period)["result"] for query in queries)
 
 
+class ConfiguredPrometheus(_Server):
+    """Runs a scrape job that was written for a Prometheus in the cluster, with the token of a ServiceAccount."""
+
+    def __init__(self, lab: Lab, job: JSONObject, namespace: str, account: str) -> None:
+        super().__init__(lab, namespace, account)
+        discovery = [entry | {"kubeconfig_file": lab.api.kubeconfig} for entry in job["kubernetes_sd_configs"]]
+        job = job | {"authorization": {"credentials_file": "token"}, "kubernetes_sd_configs": discovery}
+        self._start("prometheus2", json.dumps({"global": {"scrape_interval": "2s"}, "scrape_configs": [job]}))
+
+
 def _relabeling(source, **rule):
     return {"source_labels": ["__meta_kubernetes_" + re.sub(r"\W", "_", source)]} | rule
 
