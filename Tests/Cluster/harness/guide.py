@@ -48,6 +48,12 @@ def commands(page: StrPath, heading: str) -> str:
     return "".join(sections(page)[heading])
 
 
+def prose_words(page: StrPath) -> int:
+    """Counts the words of a page outside its fenced blocks."""
+    prose = _HEADING_OR_BLOCK.sub(lambda match: "" if match["fence"] else match[0], (ROOT / page).read_text())
+    return len(prose.split())
+
+
 def _masked(output):
     for pattern, mask in _MASKS.items():
         output = re.sub(pattern, mask, output)

@@ -11,6 +11,7 @@ manifest:
   Publish a release: prompts for a password; the test's setup runs hack/release
 cli:
   Install MetalLB: test_tutorials.py runs this command
+  Repair an installation: test_repair.py repairs with this command
   Uninstall MetalLB: test_tutorials.py runs this command
 helm:
   From the checkout: the chart tests install this chart

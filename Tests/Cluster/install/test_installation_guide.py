@@ -63,14 +63,31 @@ def test_each_sh_block_is_one_script_under_the_nearest_heading(tmp_path):
     assert guide.sections(tmp_path / "page.md") == {"Install": [script, "echo a \\\n  b\n"], "Verify": ["true\n"]}
 
 
+def test_examples_do_not_count_as_words(tmp_path):
+    (tmp_path / "page.md").write_text("# Title\n\nRun this:\n\n```sh\n# a comment\necho a\n```\n\nDone.\n")
+    assert guide.prose_words(tmp_path / "page.md") == len(["#", "Title", "Run", "this:", "Done."])
+
+
+def test_the_tables_in_sample_outputs_have_the_columns_of_a_real_table():
+    def headers(text):
+        return {tuple(re.split("  +", line)) for line in re.findall(r"(?m)^[A-Z][A-Z()-]+(?: +[A-Z()-]+)+$", text)}
+
+    # A cluster test compares the README's output of kubectl with a run.
+    real = [*guide.sections("README.md", "text")["Expose a Service"]]
+    real += [file.read_text() for file in ROOT.glob("Tests/Commands/*/Golden/*.txt")]
+    blocks = [block for page in ROOT.glob("docs/**/*.md") for found in guide.sections(page, "text").values() for block in found]
+    shown = headers("".join(blocks))
+    assert shown and shown - headers("\n".join(real)) == set()
+
+
 def test_the_code_blocks_of_the_readme_are_not_cut_off():
     blocks = [block for language in ("sh", "text") for found in guide.sections("README.md", language).values() for block in found]
     assert not [line for block in blocks for line in block.splitlines() if len(line) > guide.README_COLUMNS]
 
 
-def test_the_guide_has_at_most_48000_words_outside_the_reference():
+def test_the_guide_has_at_most_43900_words_of_prose_outside_the_reference():
     pages = set(ROOT.glob("docs/**/*.md")) - set(ROOT.glob("docs/reference/*.md"))
-    assert sum(len(page.read_text().split()) for page in pages) <= 48_000
+    assert sum(map(guide.prose_words, pages)) <= 43_900
 
 
 def test_every_section_with_commands_is_either_run_or_skipped_with_a_reason():
