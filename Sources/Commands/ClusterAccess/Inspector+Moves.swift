@@ -132,7 +132,7 @@ extension Inspector {
       ($0.spec?.loadBalancerClass ?? "") == ownClass || cluster.announcesDespiteOtherClass($0)
     }
     let endpoints =
-      if cluster.infersAnnouncers {
+      if cluster.infersAnnouncers || node != nil {
         try await reader.endpoints(of: services.map(\.namespacedName))
       } else {
         try await reader.endpoints(ofLocalPolicyServices: services)

@@ -5,12 +5,18 @@ package import KubernetesAPI
 extension DrainPlan {
   /// Returns the output of `plan --drain`.
   package func text(_ style: TerminalStyle) -> TerminalText {
-    switch heldConnections {
-    case .notCounted: movesText(style)
-    case .counted(let count):
-      movesText(style) + "Node \(node) holds \(count.counted("open connection")).\n"
+    var text = movesText(style)
+    if !servicesWithoutOtherPods.isEmpty {
+      let names = servicesWithoutOtherPods.map(\.description).formattedList()
+      text += style.paragraph(
+        "All Pods of \(names) are on \(node). Connections fail from their eviction until a new Pod is ready. To avoid this gap, run a replica on another node."
+      )
+    }
+    return switch heldConnections {
+    case .notCounted: text
+    case .counted(let count): text + "Node \(node) holds \(count.counted("open connection")).\n"
     case .unknown(let reason):
-      movesText(style) + style.paragraph("Cannot count the open connections on \(node): \(reason).")
+      text + style.paragraph("Cannot count the open connections on \(node): \(reason).")
     }
   }
 
@@ -70,6 +76,7 @@ extension DrainPlan {
     [
       "node": .string(node), "disruptive": .bool(isDisruptive), "moves": rows.json,
       "verified": .bool(isVerified),
+      "servicesWithoutOtherPods": .strings(servicesWithoutOtherPods.map(\.description)),
       "heldConnections": heldConnections.count.map { .integer(Int64($0)) } ?? .null,
     ]
   }

@@ -103,6 +103,24 @@ import Testing
     #expect(!plan.text(.plain).description.contains("never"))
   }
 
+  @Test(
+    arguments: ["worker-1", "worker-2"],
+    [["worker-1"], ["worker-2", "worker-2"], ["worker-1", "worker-2"], ["worker-1", nil], []])
+  func `A Service with the policy Cluster is named if all its Pods are on the node`(
+    node: String, podNodes: [String?]
+  ) {
+    let shop = ShopCluster()
+    let slice = EndpointSlice(
+      metadata: ObjectMeta(name: "web"), addressType: "IPv4",
+      endpoints: podNodes.enumerated().map { .init(addresses: ["10.0.0.\($0)"], nodeName: $1) })
+    let plan = DrainPlan(
+      node, services: [shop.service],
+      endpoints: [shop.service.namespacedName: UsableEndpoints([slice])], in: shop.snapshot)
+    let isNamed = Set(podNodes) == [node]
+    #expect(plan.json["servicesWithoutOtherPods"] == (isNamed ? ["shop/web"] : []))
+    #expect(plan.text(.plain).description.contains("All Pods of shop/web") == isNamed)
+  }
+
   @Test(arguments: [false, true])
   func `An address with the policy Local moves when its Pod is evicted`(usesBGP: Bool) {
     let shop = ShopCluster {

@@ -173,6 +173,10 @@ extension OutputSchema {
       ("moves", .list(.object(drainMove)), "The Services that the node announces."),
       ("verified", .boolean, "Whether the effect on each address of the node could be predicted."),
       (
+        "servicesWithoutOtherPods", .list(.string),
+        "The Services with the policy `Cluster` whose Pods are all on the node, as `NAMESPACE/NAME`."
+      ),
+      (
         "heldConnections", .integer,
         "The number of open connections through the node. Requires connection handover."
       ),

@@ -45,7 +45,6 @@ package struct DrainPlan: Sendable {
     case blocked
     /// The addresses or the number of connections are unknown.
     case unknown
-
   }
 
   package var node: String
@@ -54,6 +53,8 @@ package struct DrainPlan: Sendable {
   package private(set) var rows: [Row] = []
   /// The Services that the node may or may not announce.
   package private(set) var undeterminedServices: Set<NamespacedName> = []
+  /// The Services with the policy `Cluster` whose Pods are all on the node, sorted by name. Any node may announce them.
+  package private(set) var servicesWithoutOtherPods: [NamespacedName] = []
   /// The number of times that the routes of all nodes were compared.
   private(set) var routeComparisonCount = 0
 
@@ -89,6 +90,9 @@ package struct DrainPlan: Sendable {
       let name = service.namespacedName
       let snapshot = cluster.snapshot(of: service, endpoints: endpoints[name])
       guard let eligible = try? snapshot.eligibility.get() else { continue }
+      if !eligible.info.hasLocalTrafficPolicy, endpoints[name]?.areAll(on: node) == true {
+        servicesWithoutOtherPods.append(name)
+      }
       let layer2 = eligible.pool.l2Advertisements(selecting: service)
       func candidates(with endpoints: UsableEndpoints?, in view: ClusterView) -> Set<String> {
         cluster.candidates(for: service, endpoints: endpoints, in: view, peers: peers)

@@ -81,6 +81,9 @@ package struct UsableEndpoints: Sendable, Hashable {
   var nodeCount: Int { countsByNode.count }
 
   package func count(on node: String) -> Int { countsByNode[node, default: 0] }
+
+  /// Returns whether there are endpoints, and none of them is on another node or outside the cluster.
+  package func areAll(on node: String) -> Bool { podAddress != nil && nodes == [node] }
 }
 
 extension EndpointSlice.Endpoint {
