@@ -19,7 +19,11 @@ package enum IPAddress: Sendable, Hashable, Comparable {
   }
 
   /// Creates an address from 4 or 16 octets in network byte order.
-  package init?(bytes: some Collection<UInt8>) {
+  #if compiler(>=6.3)
+    @specialized(where Bytes == [UInt8])
+    @specialized(where Bytes == ArraySlice<UInt8>)
+  #endif
+  package init?<Bytes: Collection<UInt8>>(bytes: Bytes) {
     if let address = IPv4Address(bytes: bytes) {
       self = .v4(address)
     } else if let address = IPv6Address(bytes: bytes) {

@@ -134,6 +134,10 @@ package final class Manager: Service {
         let result =
           if let watchdog {
             try await watchdog.watch { try await reconciler.reconcile(key) }
+          } else if reconciler.isLongRunning(key) {
+            try await withTaskExecutorPreference(globalConcurrentExecutor) {
+              try await reconciler.reconcile(key)
+            }
           } else {
             try await reconciler.reconcile(key)
           }

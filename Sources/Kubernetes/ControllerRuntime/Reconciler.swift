@@ -20,6 +20,9 @@ package protocol Reconciler: Sendable {
   /// How many keys are reconciled concurrently, and on which executor.
   var concurrency: ReconcileConcurrency { get }
 
+  /// Returns whether a key must be reconciled on the thread pool, because it could hold up the workers' executor.
+  func isLongRunning(_ key: Key) -> Bool
+
   /// Waits until reconciliation can start. Called once, after the caches of ``watches`` have synced.
   func waitUntilReady() async throws
 
@@ -30,6 +33,7 @@ package protocol Reconciler: Sendable {
 extension Reconciler {
   package var watches: [Watch<Key>] { [] }
   package var concurrency: ReconcileConcurrency { ReconcileConcurrency() }
+  package func isLongRunning(_ key: Key) -> Bool { false }
   package func waitUntilReady() async throws {}
 }
 

@@ -1,7 +1,7 @@
 extension Sequence<UInt8> {
   /// The 64-bit FNV-1a hash, which is stable across processes, nodes and versions. It is not a cryptographic hash,
   /// so an attacker can construct collisions.
-  package var stableHash: UInt64 {
+  @inlinable package var stableHash: UInt64 {
     reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
   }
 }

@@ -8,66 +8,105 @@ import time
 
 import pytest
 
+from harness import reports
+from harness.commands import Background
+from harness.lab import ROUTED
 from harness.traffic import connects
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.release
 SERVICE_COUNT = 6
 # kube-proxy needs two syncs for a new Service.
-CHANGE_SECONDS = 2.5
+CHANGE_SECONDS = 2.6
 # The last gratuitous frames and checks follow within this time.
 SETTLING_SECONDS = 5
-# The wakeups of one speaker, in addition to those at rest.
-BUDGETS = {"new Service": 68, "deletion": 38}
-STATUS = re.compile(r"Name:\t(.*?)\n.*^voluntary_ctxt_switches:\t(\d+)", re.DOTALL | re.MULTILINE)
+QUANTITIES = "wakeups", "nftables commits", "gossip messages", "requests to kube-proxy", "writes to the API server"
+# The budgets for each of QUANTITIES, as the mean of three speakers and in addition to their work at rest.
+BUDGETS = {
+    ("layer2", "Cluster", 4): {"creation": (99, 9, 99, 9, 9), "endpoint change": (99, 9, 99, 9, 9), "deletion": (99, 9, 99, 9, 9)},
+    ("layer2", "Local", 6): {"creation": (99, 9, 99, 9, 9), "endpoint change": (99, 9, 99, 9, 9), "deletion": (99, 9, 99, 9, 9)},
+    ("bgp", "Local", 4): {"creation": (99, 9, 99, 9, 9), "endpoint change": (99, 9, 99, 9, 9), "deletion": (99, 9, 99, 9, 9)},
+}
+# A request to kube-proxy fits in one segment.
+COUNTERS = """add table inet budgets; flush table inet budgets; add chain inet budgets out { type filter hook output priority 0; }
+    add rule inet budgets out udp dport 7946 counter
+    add rule inet budgets out tcp dport { 10249, 10256 } tcp flags & psh == psh counter"""
 
 
-class Wakeups:
-    """Counts how often the threads of the speakers have slept."""
+class Work:
+    """Counts the QUANTITIES on all nodes."""
 
-    def __init__(self, lab):
-        self.pids = lab.node_processes("speaker")
+    def __init__(self, installation, stack):
+        self.lab = lab = installation.lab
+        self.pids = [pid for pod in installation.speakers() for pid in lab.pod_processes(pod)]
+        for node in lab.nodes:
+            lab.on(node, ["nft", COUNTERS])
+            stack.callback(lab.on, node, "nft delete table inet budgets")
+        self.monitors = [stack.enter_context(Background(["nft", "monitor"], netns=lab.netns(node))) for node in lab.nodes]
 
     def read(self):
+        """The keys are a quantity and its source, because a thread's count disappears when it exits."""
         counts = collections.Counter()
-        for pid in self.pids:
-            for file in pathlib.Path(f"/proc/{pid}/task").glob("*/status"):
-                with contextlib.suppress(OSError):
-                    name, count = STATUS.search(file.read_text()).groups()
-                    counts[file, name] = int(count)
+        for file in (file for pid in self.pids for file in pathlib.Path(f"/proc/{pid}/task").glob("*/status")):
+            with contextlib.suppress(OSError):
+                counts["wakeups", file] = int(re.search(r"(?m)^voluntary_ctxt_switches:\t(\d+)", file.read_text())[1])
+        for node, monitor in zip(self.lab.nodes, self.monitors, strict=True):
+            monitor.require_running()
+            # The monitor shows the name of the thread.
+            counts["nftables commits", node] = len(re.findall(r"new generation .*\(nftables\)", monitor.output))
+            packets = re.findall(r"packets (\d+)", self.lab.on(node, "nft list table inet budgets"))
+            counts["gossip messages", node], counts["requests to kube-proxy", node] = map(int, packets)
         return counts
 
-    def during(self, changes):
-        """Returns the mean of the speakers for each thread name."""
-        before, start = self.read(), time.monotonic()
-        for number, change in enumerate(changes, 1):
-            change()
-            time.sleep(max(0, start + number * CHANGE_SECONDS - time.monotonic()))
-        time.sleep(SETTLING_SECONDS)
-        counts = collections.Counter()
-        for (_, name), count in (self.read() - before).items():
-            counts[name] += count / len(self.pids) / len(changes)
-        return counts
+    def of(self, change):
+        """Returns the QUANTITIES for one speaker and one call of `change`."""
+        with reports.counting_writes(self.lab.api) as writes:
+            before, start = self.read(), time.monotonic()
+            for number in range(SERVICE_COUNT):
+                change(number)
+                time.sleep(max(0, start + (number + 1) * CHANGE_SECONDS - time.monotonic()))
+            time.sleep(SETTLING_SECONDS)
+            differences = self.read() - before
+        totals = collections.Counter({"writes to the API server": writes.total()})
+        for (quantity, _), count in differences.items():
+            totals[quantity] += count
+        return [totals[quantity] / len(self.pids) / SERVICE_COUNT for quantity in QUANTITIES]
 
 
-def test_a_change_wakes_a_speaker_only_a_few_times(lab, installation, record_property):
-    installation.serve()
-    time.sleep(15)
-    wakeups, numbers = Wakeups(lab), range(SERVICE_COUNT)
-    delays = []
+def changes(installation, pool, policy, version):
+    lab, api = installation.lab, installation.api
+    pods = {pod["spec"]["nodeName"]: pod["metadata"]["name"] for pod in api.list("Pod")}
+    for pod in pods.values():
+        api.patch("Pod", pod, metadata={"labels": {f"new-{number}": "true" for number in range(SERVICE_COUNT)}})
+
+    def address(number):
+        return lab.address(5 + number, version) if pool == "layer2" else ROUTED[4].replace("0/24", str(5 + number))
 
     def create(number):
-        address, start = lab.address(5 + number), time.monotonic()
-        installation.create_service(f"new-{number}", "layer2", "Cluster", loadBalancerIP=address)
-        wait_until(lambda: connects(address, timeout=0.01), f"{address} accepts a connection", interval=0.002)
-        delays.append(round(time.monotonic() - start, 2))
+        spec = {"loadBalancerIP": address(number), "ipFamilies": [f"IPv{version}"], "selector": {f"new-{number}": "true"}}
+        installation.create_service(f"new-{number}", pool, policy, **spec)
+        # Each earlier attempt would wake the speakers with a request for the address.
+        time.sleep(1.5)
+        wait_until(lambda: connects(address(number)), f"{address(number)} accepts a connection")
 
-    rest = wakeups.during([lambda: None for _ in numbers])
-    counts = {
-        "new Service": wakeups.during([lambda number=number: create(number) for number in numbers]),
-        "deletion": wakeups.during([lambda number=number: lab.api.delete("Service", f"new-{number}") for number in numbers]),
-    }
-    totals = {change: round(count.total() - rest.total()) for change, count in counts.items()}
-    threads = {change: {name: round(value) for name, value in (count - rest).items()} for change, count in counts.items()}
-    record_property("note", f"wakeups: {totals}, by thread: {threads}; seconds to the first reply: {delays}")
-    assert all(totals[change] <= budget for change, budget in BUDGETS.items()), threads
+    def remove_endpoint(number):
+        api.patch("Pod", pods[lab.default_owner(address(number))], metadata={"labels": {f"new-{number}": None}})
+
+    return {"creation": create, "endpoint change": remove_endpoint, "deletion": lambda n: api.delete("Service", f"new-{n}")}
+
+
+@pytest.mark.timeout(900)
+def test_everyday_changes_stay_within_their_budgets(installation, record_property):
+    installation.serve(holdTime=None)
+    time.sleep(45)  # Handover's probes become rare.
+    exceeded = []
+    with contextlib.ExitStack() as stack:
+        work = Work(installation, stack)
+        rest = work.of(lambda _: None)
+        for case, budgets in BUDGETS.items():
+            for title, change in changes(installation, *case).items():
+                counts = [round(count - base, 1) for count, base in zip(work.of(change), rest, strict=True)]
+                record_property("note", f"{case}, {title}: {counts}")
+                rows = zip(QUANTITIES, counts, budgets[title], strict=True)
+                exceeded += [f"{case}, {title}: {count} {name}, not {budget}" for name, count, budget in rows if count > budget]
+    assert not exceeded

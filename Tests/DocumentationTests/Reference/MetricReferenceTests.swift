@@ -107,7 +107,7 @@ import Testing
         gauge(
           "handover_connections",
           note:
-            "The value is updated 2 seconds after the node has stopped announcing an address, and then at growing intervals of up to 5 minutes."
+            "The value is updated every 5 minutes. When the node stops announcing a layer 2 address or its last address, an update follows after 10 seconds, and then at growing intervals."
         ),
       ]
     ),

@@ -27,10 +27,11 @@ struct NetfilterMessage: Hashable, Sendable {
   }
 
   /// Decodes the messages in a datagram, stopping at the first message with an invalid length.
-  static func decode(_ datagram: RawSpan) -> [NetfilterMessage] {
+  static func decode(_ datagram: RawSpan, readsRules: Bool = true) -> [NetfilterMessage] {
     NetlinkHeader.decodeAll(in: datagram).map {
       NetfilterMessage(
-        sequence: $0.sequence, body: Body(type: $0.type, datagram.extracting($0.payloadRange)))
+        sequence: $0.sequence,
+        body: Body(type: $0.type, datagram.extracting($0.payloadRange), readsRules: readsRules))
     }
   }
 }
@@ -40,7 +41,7 @@ extension NetfilterMessage.Body {
     Int(NFNL_SUBSYS_NFTABLES) << 8 | Int(type.rawValue)
   }
 
-  fileprivate init(type: UInt16, _ payload: RawSpan) {
+  fileprivate init(type: UInt16, _ payload: RawSpan, readsRules: Bool) {
     switch Int(type) {
     case Int(NLMSG_DONE): self = .done
     case Int(NLMSG_ERROR):
@@ -50,6 +51,8 @@ extension NetfilterMessage.Body {
     case Self.messageType(NFT_MSG_NEWGEN):
       // A 4-byte struct nfgenmsg precedes the attributes.
       self = payload.uint32(NFTA_GEN_ID, from: 4).map(Self.generation) ?? .other(type: type)
+    case Self.messageType(NFT_MSG_NEWRULE) where !readsRules:
+      self = .rule(nil, reversePathFamilies: [])
     case Self.messageType(NFT_MSG_NEWRULE):
       self = .rule(
         DroppingChain(rule: payload), reversePathFamilies: Self.reversePathFamilies(ofRule: payload)

@@ -59,9 +59,11 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     writer.writeMessage(NFT_MSG_GETRULE, flags: NLM_F_DUMP, sequence: 1, family: family.rawValue) {
       $0.writeString(NFTA_RULE_TABLE, table)
     }
-    return try exchange(writer.bytes, operation: "list rules", isDump: true).count {
-      if case .rule = $0.body { true } else { false }
+    var count = 0
+    try exchange(writer.bytes, operation: "list rules", isDump: true, readsRules: false) {
+      if case .rule = $0.body { count += 1 }
     }
+    return count
   }
 
   /// Returns the packet count of a named counter, or nil if the counter does not exist.
@@ -203,9 +205,12 @@ package struct NetfilterSocket: ~Copyable, Sendable {
 
   /// Sends a request and calls `handle` for each message of the kernel's response.
   ///
-  /// - Parameter isDump: Whether the request is a dump. For a dump, this method throws on the first error message.
+  /// - Parameters:
+  ///   - isDump: Whether the request is a dump. For a dump, this method throws on the first error message.
+  ///   - readsRules: Whether to decode the expressions of rules.
   private func exchange(
-    _ request: [UInt8], operation: String, isDump: Bool, handle: (NetfilterMessage) -> Void
+    _ request: [UInt8], operation: String, isDump: Bool, readsRules: Bool = true,
+    handle: (NetfilterMessage) -> Void
   ) throws(LinuxError) {
     try socket.sendNetlink(request, operation: operation)
     var buffer = [UInt8](repeating: 0, count: 1 << 16)
@@ -213,7 +218,8 @@ package struct NetfilterSocket: ~Copyable, Sendable {
       let length = cln_route_receive(socket.rawValue, &buffer, UInt32(buffer.count))
       if length == -EAGAIN { return }
       let count = min(Int(try LinuxError.check(length, operation)), buffer.count)
-      for message in NetfilterMessage.decode(buffer.span.bytes.extracting(0..<count)) {
+      let datagram = buffer.span.bytes.extracting(0..<count)
+      for message in NetfilterMessage.decode(datagram, readsRules: readsRules) {
         if isDump, case .acknowledgment(let code) = message.body, code != 0 {
           throw LinuxError(operation, code: code)
         }

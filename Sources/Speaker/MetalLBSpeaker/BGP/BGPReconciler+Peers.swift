@@ -53,7 +53,11 @@ extension BGPReconciler {
     if let peer = peers.first(where: { $0.name == report.peer }) {
       events.record(report.event, of: peer)
     }
-    reconcileSessions()
+    let sessions = backend.peers
+    let details = (sessions.map { Array($0.withheldFamilies) }, sessions.map(\.isPathUp))
+    let oldDetails = state.withLock { exchange(&$0.sessionDetails, with: details) }
+    // Every change of a route ends with `synchronized`.
+    if report.event != .synchronized || oldDetails != details { reconcileSessions() }
     switch report.event {
     case .established, .lost, .failed, .noNextHop:
       scheduleAdvertisedPeersCheck { $0.recordSessionChange(now: $1) }

@@ -26,7 +26,6 @@ import Timekeeping
 /// No method waits for a router. The backend holds the routes that are pending for a slow router.
 final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
   enum Key: Hashable, Sendable {
-
     /// A BFD session has changed state.
     case sessions
     /// The peers that have received the routes of some Services may have changed.
@@ -50,9 +49,12 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
 
     /// The value that was last passed to the state machine.
     var areSessionsDown = false
+    /// The parts of each session's status that can change without a change of its state, as last reported.
+    var sessionDetails: (withheldFamilies: [[AddressFamily]], paths: [Bool?]) = ([], [])
   }
 
   let queue: WorkQueue<Key>
+  let concurrency = ReconcileConcurrency(executor: EventLoopTaskExecutor.shared)
   let state = Mutex(State())
   let backend: any BGPBackend
   /// The BFD daemon, or nil if the backend runs BFD itself.
@@ -120,12 +122,16 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
   var backgroundServices: [any ServiceLifecycle.Service] {
     backend.backgroundServices + [self] + statusInformers
   }
+
+  func isLongRunning(_ key: Key) -> Bool { informers.isClusterLarge }
+
   func reconcile(_ key: Key) async -> ReconcileResult {
     switch key {
-
     case .sessions: reconcileSessions()
     case .advertisedPeers:
       await reconcileAdvertisedPeers()
+      // Only a missing family makes the count expensive.
+      guard !uncarriedFamilies.isEmpty else { return await reconcile(.unsentFamilies) }
       queue.add(.unsentFamilies, after: .seconds(2))
     case .unsentFamilies:
       let count = unsentRouteFindings(of: nil).count

@@ -140,6 +140,12 @@ extension SpeakerInformers {
     nodes.store.list().partial + nodes.store.unknownObjects.compactMap(Node.init(standingInFor:))
   }
 
+  /// Whether a pass over all Services and Nodes can take milliseconds. In a smaller cluster, waking another thread for
+  /// it would cost more than the pass.
+  var isClusterLarge: Bool {
+    services.store.snapshot().partial.count + nodes.store.snapshot().partial.count > 100
+  }
+
   /// The Services that have been decodable. A speaker has nothing to announce for the others.
   var readableServices: [NamespacedName] { services.store.keys().partial }
 

@@ -10,8 +10,6 @@ import Timekeeping
 extension ConfigurationReconciler {
   /// The state of ``Key/deferredChecks(_:)``.
   struct DeferredCheckState {
-    /// The interfaces that were interrupted when the nodes last changed.
-    var interruptedInterfaces: [String: [SpeakerMetadata.Interface]] = [:]
     fileprivate var labelsByService:
       CompactDictionary<NamespacedName, SpeakerMetrics.ServiceLabels> = [:]
     fileprivate var counts: [SpeakerMetrics.ServiceLabels: Int] = [:]

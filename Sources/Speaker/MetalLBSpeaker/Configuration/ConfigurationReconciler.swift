@@ -4,6 +4,7 @@ import ConfigurationWatch
 import ControllerRuntime
 import CoreMetrics
 import KubernetesAPI
+import KubernetesClient
 import Logging
 import MetalLBAPI
 import Timekeeping
@@ -19,8 +20,6 @@ actor ConfigurationReconciler: Reconciler {
     case deferredChecks(NamespacedName)
     /// Queues the deferred checks of every Service.
     case allDeferredChecks
-    /// Queues ``allDeferredChecks`` if a link has failed or recovered without affecting any election.
-    case interruptedInterfaces
   }
 
   /// The delay before a Service's deferred checks. It gives the controller time to assign an address, and other nodes
@@ -28,6 +27,7 @@ actor ConfigurationReconciler: Reconciler {
   static let deferredCheckDelay = Duration.seconds(2)
 
   nonisolated let queue: WorkQueue<Key>
+  nonisolated let concurrency = ReconcileConcurrency(executor: EventLoopTaskExecutor.shared)
   nonisolated let core: SpeakerCore
   nonisolated let informers: SpeakerInformers
   let options: SpeakerOptions
@@ -58,7 +58,6 @@ actor ConfigurationReconciler: Reconciler {
     core.configurationChecks.subscribe { [queue] in queue.add(.configurationCheck) }
     core.serviceChanges.subscribe { [self] in scheduleDeferredChecks(for: $0) }
     core.nodeChanges.subscribe { [queue] affectsAllServices in
-      queue.add(.interruptedInterfaces)
       guard affectsAllServices else { return }
       queue.add(.allDeferredChecks, after: Self.deferredCheckDelay, priority: -1)
     }
@@ -79,16 +78,15 @@ actor ConfigurationReconciler: Reconciler {
     ]
   }
 
+  nonisolated func isLongRunning(_ key: Key) -> Bool {
+    if case .deferredChecks = key { false } else { true }
+  }
+
   func reconcile(_ key: Key) -> ReconcileResult {
     switch key {
     case .configuration: loadConfiguration()
     case .configurationCheck: checkConfiguration()
     case .deferredChecks(let service): performDeferredChecks(for: service)
-    case .interruptedInterfaces:
-      let current = core.read { $0.interruptedInterfaces }
-      if exchange(&deferredCheckState.interruptedInterfaces, with: current) != current {
-        queue.add(.allDeferredChecks, after: Self.deferredCheckDelay, priority: -1)
-      }
     case .allDeferredChecks:
       for service in informers.readableServices {
         scheduleDeferredChecks(for: service, after: .zero)

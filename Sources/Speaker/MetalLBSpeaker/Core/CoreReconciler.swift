@@ -52,6 +52,9 @@ actor CoreReconciler: Reconciler {
   private var podReadiness: [String: Bool] = [:]
   private var members: [String: GossipMember] = [:]
   private var loggedMembers: Set<String>?
+  /// The state of the nodes at the last of ``SpeakerCore/nodeChanges``.
+  private var deadNodes: [String] = []
+  private var interruptedInterfaces: [String: [SpeakerMetadata.Interface]] = [:]
   /// The Services that keep their previous endpoints because of an undecodable EndpointSlice.
   private var servicesWithAssumedEndpoints: Set<NamespacedName> = []
 
@@ -231,9 +234,7 @@ actor CoreReconciler: Reconciler {
     case .wake(let deadline):
       queue.add(.timer, after: max(.zero, deadline - time.now), priority: Self.urgent)
     case .nodesChanged(let affectsCandidates): publishNodes(affectsCandidates: affectsCandidates)
-    case .poolsChanged:
-      configureBackends()
-      publishNodes(affectsCandidates: false)
+    case .poolsChanged: configureBackends()
     case .shutdown(let step): shutdownSteps.continuation.yield(step)
     case .layer2Changed(let service, let change):
       layer2.record(change, of: service)
@@ -275,7 +276,13 @@ actor CoreReconciler: Reconciler {
     if affectsCandidates { configureBackends() }
     guard let view = core.view else { return }
     if affectsCandidates { logMembers(of: view) }
-    core.nodeChanges.send(affectsCandidates)
+    // Most changes only concern connection handover. A link can also fail or recover without affecting any election.
+    let (dead, interrupted) = core.read { ($0.deadNodes, $0.interruptedInterfaces) }
+    let affectsServices =
+      exchange(&interruptedInterfaces, with: interrupted) != interrupted || affectsCandidates
+    if exchange(&deadNodes, with: dead) != dead || affectsServices {
+      core.nodeChanges.send(affectsServices)
+    }
   }
 
   private func logMembers(of view: SpeakerView) {

@@ -19,8 +19,8 @@ final class SpeakerCore: Sendable {
   let queue: WorkQueue<CoreReconciler.Key>
   /// Fires when a Service, its endpoints or a decision about it has changed.
   let serviceChanges = EventSource<NamespacedName>()
-  /// Fires when the state of nodes or the configuration has changed. The value is whether the change can affect all
-  /// Services.
+  /// Fires when a change of the nodes or the configuration can affect all Services, with the value true, or when only the
+  /// list of dead nodes has changed.
   let nodeChanges = EventSource<Bool>()
   /// Fire this when a component's configuration problems or warnings have changed.
   let configurationChecks = EventSource<Void>()

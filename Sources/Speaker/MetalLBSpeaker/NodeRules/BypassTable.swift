@@ -57,6 +57,9 @@ enum BypassTable {
         chains[family, default: [:]][ranges] = layout.addBranch("sources", rules)
       }
     }
+    let maps = backendCounts.reduce(into: [AddressFamily: [String]]()) { maps, entry in
+      maps[entry.key] = (1...entry.value).map { backendMap($0, entry.key) }
+    }
     return RuleTable(
       layout: layout, entries: bypass.translations, renewalInterval: renewalInterval, lease: lease
     ) {
@@ -66,9 +69,9 @@ enum BypassTable {
       )
       let chain =
         translation.allowedSources.flatMap { chains[family]?[$0] } ?? name("translate", family)
-      let backends = translation.backends.enumerated().map { index, backend in
+      let backends = zip(translation.backends, maps[family] ?? []).map { backend, map in
         let element = NetfilterElement(key, value: backend.address.bytes + backend.port.keyField)
-        return TableElement(element, in: backendMap(index + 1, family))
+        return TableElement(element, in: map)
       }
       return backends + [
         TableElement(

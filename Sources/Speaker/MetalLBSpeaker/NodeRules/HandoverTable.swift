@@ -32,6 +32,15 @@ struct HandoverTable: Sendable {
 
   private typealias Rule = TableLayout.Rule
 
+  /// The handover tag is stored in the TTL, but `dup` decrements the TTL. To compensate, these rules add 1 beforehand. That
+  /// takes one rule per tag, because nftables cannot increment a field.
+  private static let keepTagRules: [AddressFamily: [Rule]] = AddressFamily.allCases.reduce(into: [:]
+  ) { rules, family in
+    rules[family] = HandoverPolicy.tags.map {
+      [.load(.hopLimit(family)), .compare([$0]), .setHopLimit($0 + 1, family), .verdict(.return)]
+    }
+  }
+
   let family: AddressFamily
   /// The time for which the rules apply after their last renewal.
   let elementLifetime: Duration
@@ -80,11 +89,6 @@ struct HandoverTable: Sendable {
     let (matches, destination) = (
       unknownConnectionMatches, NetfilterExpression.load(.destination(family))
     )
-    // The handover tag is stored in the TTL, but `dup` decrements the TTL. To compensate, add 1 beforehand. This
-    // takes one rule per tag, because nftables cannot increment a field.
-    let keepTag = HandoverPolicy.tags.map {
-      matchTag($0) + [.setHopLimit($0 + 1, family), .verdict(.return)]
-    }
     var countProbes: [Rule] = []
     for address in probeDestinations {
       countProbes.append(
@@ -101,7 +105,8 @@ struct HandoverTable: Sendable {
       $0 + [destination, .lookup(set: Self.addressSetName), .verdict(.drop)]
     }
     layout.chains = [
-      .init(Self.keepTagChain, keepTag), .init(Self.screenChain, screenRules(for: contents)),
+      .init(Self.keepTagChain, Self.keepTagRules[family] ?? []),
+      .init(Self.screenChain, screenRules(for: contents)),
       .init(
         "prerouting", hook: .init(.filter, .prerouting, priority: -150), countProbes + prerouting),
       .init("forward", hook: .init(.filter, .forward, priority: 0), forward),

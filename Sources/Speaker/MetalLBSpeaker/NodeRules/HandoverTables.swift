@@ -8,6 +8,7 @@ import NodeRules
 struct HandoverTables: Sendable {
   var elementLifetime = HandoverTable.elementLifetime
   private var writers: [AddressFamily: TableWriter<IPAddress, HandoverPolicy>] = [:]
+  private var lastRules: HandoverRules?
   /// The last value of each table's counter of forwarded packets.
   private var packetCounts: [AddressFamily: UInt64] = [:]
   /// The families in which the kernel can forward packets.
@@ -37,6 +38,7 @@ struct HandoverTables: Sendable {
     _ rules: HandoverRules, through socket: borrowing NetfilterSocket, now: ContinuousClock.Instant,
     report: inout WriteReport
   ) throws(LinuxError) {
+    let isRefresh = exchange(&lastRules, with: rules) == rules
     for family in AddressFamily.allCases where !rules.inheritedFamilies.contains(family) {
       let count = try Self.count(HandoverTable.counterName, family, socket) ?? 0
       if let last = packetCounts[family], count > last { report.forwardedPackets += count - last }
@@ -47,7 +49,7 @@ struct HandoverTables: Sendable {
         supportedFamilies.insert(family)
       }
       let isNew = try writers[family, default: TableWriter()].write(
-        table, through: socket, now: now, report: &report)
+        table, through: socket, now: now, isRefresh: isRefresh, report: &report)
       packetCounts[family] = isNew ? 0 : count
     }
   }

@@ -71,38 +71,32 @@ final class KernelRules: Sendable {
     _ rules: RuleSet?, of feature: NodeFeature, through socket: borrowing NetfilterSocket,
     now: ContinuousClock.Instant, outcome: inout Outcome
   ) throws {
+    func write<Key, Value>(
+      _ table: RuleTable<Key, Value>, with writer: borrowing Mutex<TableWriter<Key, Value>>
+    ) throws {
+      _ = try writer.withLock {
+        try $0.write(table, through: socket, now: now, report: &outcome.report)
+      }
+    }
     switch (feature, rules) {
     case (_, .bypass(let contents, let mark)?):
       try supportsBypass.withLock {
         if !$0 { try BypassTable.sample.check(with: socket) }
         $0 = true
       }
-      let table = BypassTable.table(for: contents, masqueradeMark: mark)
-      _ = try bypass.withLock {
-        try $0.write(table, through: socket, now: now, report: &outcome.report)
-      }
+      try write(BypassTable.table(for: contents, masqueradeMark: mark), with: bypass)
     case (.bypass, nil):
-      let table = BypassTable.table(for: Bypass(), masqueradeMark: 0)
-      _ = try bypass.withLock {
-        try $0.write(table, through: socket, now: now, report: &outcome.report)
-      }
+      try write(BypassTable.table(for: Bypass(), masqueradeMark: 0), with: bypass)
     case (_, .handover(let contents)?):
       try handover.withLock {
         try $0.write(contents, through: socket, now: now, report: &outcome.report)
       }
     case (.handover, nil):
-      try write(
+      try self.write(
         .handover(HandoverRules()), of: feature, through: socket, now: now, outcome: &outcome)
     case (_, .ping(let entries, let rejectsClosedPorts)?):
-      let table = PingTable(rejectsClosedPorts: rejectsClosedPorts).table(for: entries)
-      _ = try ping.withLock {
-        try $0.write(table, through: socket, now: now, report: &outcome.report)
-      }
-    case (.ping, nil):
-      let table = PingTable().table(for: nil)
-      _ = try ping.withLock {
-        try $0.write(table, through: socket, now: now, report: &outcome.report)
-      }
+      try write(PingTable(rejectsClosedPorts: rejectsClosedPorts).table(for: entries), with: ping)
+    case (.ping, nil): try write(PingTable().table(for: nil), with: ping)
     case (_, .returnPaths(let contents)?):
       outcome.warnings = try returnPaths.withLock { stored in
         var installer = stored?.settings == contents.settings ? stored : nil
@@ -112,7 +106,7 @@ final class KernelRules: Sendable {
       }
     case (.returnPaths, nil):
       let none = ReturnPathRules([], settings: ReturnPathSettings())
-      try write(.returnPaths(none), of: feature, through: socket, now: now, outcome: &outcome)
+      try self.write(.returnPaths(none), of: feature, through: socket, now: now, outcome: &outcome)
     }
   }
 

@@ -1,6 +1,7 @@
 import Announcement
 import ControllerRuntime
 import KubernetesAPI
+import KubernetesClient
 import LinuxNetwork
 import Logging
 import MetalLBAPI
@@ -40,7 +41,8 @@ actor NodeRulesReconciler: Reconciler {
 
   nonisolated let queue: WorkQueue<Key>
   /// A slow conntrack scan, router or kube-proxy must not delay the other effects.
-  nonisolated let concurrency = ReconcileConcurrency(workers: 8)
+  nonisolated let concurrency = ReconcileConcurrency(
+    workers: 8, executor: EventLoopTaskExecutor.shared)
   /// The source of the inputs that follow from the decisions of the speaker, before its first use.
   nonisolated let feed: NodeRulesFeed
 
@@ -90,6 +92,8 @@ actor NodeRulesReconciler: Reconciler {
   nonisolated func waitForHandover() async throws {
     _ = try await time.withTimeout(Self.startupTimeout) { [isReady] in try await isReady.wait() }
   }
+
+  nonisolated func isLongRunning(_ key: Key) -> Bool { informers.isClusterLarge }
 
   func reconcile(_ key: Key) async throws -> ReconcileResult {
     switch key {

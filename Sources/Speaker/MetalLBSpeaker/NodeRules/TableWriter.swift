@@ -92,14 +92,14 @@ package struct WriteReport: Sendable {
 
 /// Makes one of the kernel's tables match a ``RuleTable``, with a single transaction that contains only the differences.
 ///
-/// Each write also restores the rules that another process has removed. It does not use the kernel's notifications for
-/// that, because those would include everything that kube-proxy writes.
+/// A write without differences and a renewal also restore the rules that another process has removed. They do not use the
+/// kernel's notifications for that, because those would include everything that kube-proxy writes.
 package struct TableWriter<Key: Hashable & Sendable, Value: Equatable & Sendable>: Sendable {
   private struct Written {
     var table: RuleTable<Key, Value>
     var renewalTime: ContinuousClock.Instant
-    /// The generation of the ruleset at which the table was last known to be intact.
-    var generation: UInt32
+    /// The generation of the ruleset at which the table was last known to be intact, or nil if that is not known.
+    var generation: UInt32?
   }
 
   private var written: Written?
@@ -108,12 +108,12 @@ package struct TableWriter<Key: Hashable & Sendable, Value: Equatable & Sendable
 
   /// Returns whether the table was replaced or removed, which resets its counters.
   ///
+  /// - Parameter isRefresh: False if the write is only due to a change of another table.
   /// - Throws: The kernel's error. The next write then replaces the table.
   @discardableResult
   package mutating func write(
     _ table: RuleTable<Key, Value>, through socket: borrowing NetfilterSocket,
-    now: ContinuousClock.Instant,
-    report: inout WriteReport
+    now: ContinuousClock.Instant, isRefresh: Bool = true, report: inout WriteReport
   ) throws(LinuxError) -> Bool {
     let (name, family) = (table.layout.name, table.layout.family)
     let removal = NetfilterTransaction.removing(table: name, family: family)
@@ -123,33 +123,31 @@ package struct TableWriter<Key: Hashable & Sendable, Value: Equatable & Sendable
       if exists { try socket.commit(removal) }
       return true
     }
-    let generation = try socket.generation()
-    // If another process commits first, the generation ends up higher, and the next write checks the table.
-    var new = Written(table: table, renewalTime: now, generation: generation &+ 1)
     if let old, table.layout.differsOnlyInBranches(from: old.table.layout) {
-      if generation != old.generation,
+      let isRenewal = now - old.renewalTime >= table.renewalInterval
+      let update = Self.update(from: old.table, to: table, isRenewal: isRenewal)
+      // Counting the rules costs several times as much as a change.
+      let generation = isRefresh && update.isEmpty || isRenewal ? try socket.generation() : nil
+      if let generation, generation != old.generation,
         try socket.ruleCount(in: name, family: family) != old.table.layout.ruleCount
       {
         report.restoredTables.append("\(family) \(name)")
-      } else {
-        let isRenewal = now - old.renewalTime >= table.renewalInterval
-        let update = Self.update(from: old.table, to: table, isRenewal: isRenewal)
-        // The removal of an element that has expired fails the transaction.
-        if (try? socket.commit(update)) != nil {
-          if !isRenewal { new.renewalTime = old.renewalTime }
-          if update.isEmpty { new.generation = generation }
-          written = new
-          return false
-        }
+      } else if (try? socket.commit(update)) != nil {
+        // If another process has also committed, the generation is higher, and the next check counts the rules.
+        written = Written(
+          table: table, renewalTime: isRenewal ? now : old.renewalTime,
+          generation: update.isEmpty ? generation : generation.map { $0 &+ 1 })
+        return false
       }
     }
+    // An update also fails if it removes an element that has expired.
     var replacement = removal
     table.layout.create(in: &replacement)
     for (set, elements) in Self.bySet(table.entries.flatMap(table.elements) + table.lease) {
       replacement.add(elements, to: set)
     }
     try socket.commit(replacement)
-    written = new
+    written = Written(table: table, renewalTime: now)
     return true
   }
 

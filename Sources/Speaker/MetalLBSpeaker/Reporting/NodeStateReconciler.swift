@@ -79,9 +79,9 @@ actor NodeStateReconciler: Reconciler {
       nodeRules.failoverChanges.watch.compactMap { _ in .failover },
       Watch { [informers, core, bgp] enqueue in
         bgp?.sessionChanges.subscribe { _ in [.bgpSessions, .failover].forEach(enqueue) }
-        core.nodeChanges.subscribe { affectsCandidates in
+        core.nodeChanges.subscribe { affectsServices in
           enqueue(.deadNodes)
-          if affectsCandidates { enqueue(.failover) }
+          if affectsServices { enqueue(.failover) }
         }
         // Reconcile whenever the `ConfigurationState` changes, because it may be created late or still contain the
         // previous speaker's status.

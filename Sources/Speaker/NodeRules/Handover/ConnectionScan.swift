@@ -41,10 +41,12 @@ package struct ConnectionScan: Sendable {
   }
 }
 
-/// Decides when to scan the conntrack table. A scan can take seconds on a busy node.
+/// Decides when to scan the conntrack table. A scan takes milliseconds even without connections, because the kernel visits
+/// every bucket, and it can take seconds on a busy node.
 struct ConnectionScanSchedule: Sendable {
-  /// The interval between scans, from right after the withdrawal of an address to at rest.
-  private static let intervals = Duration.seconds(2)...Duration.seconds(300)
+  /// The delay of the scan that follows a change of the network.
+  private static let requestDelay = Duration.seconds(2)
+  private static let restingInterval = Duration.seconds(300)
   /// The longest interval while a new client can reveal that reverse path filtering drops forwarded packets.
   private static let filterInterval = Duration.seconds(30)
   /// The minimum pause between scans, as a multiple of the last scan's duration.
@@ -52,7 +54,7 @@ struct ConnectionScanSchedule: Sendable {
 
   private(set) var hasResult = false
   /// The last time at which this node stopped announcing the address of an existing Service.
-  var lastWithdrawalTime: ContinuousClock.Instant?
+  private var lastWithdrawalTime: ContinuousClock.Instant?
   private var nextTime: ContinuousClock.Instant?
   /// The start of the scan that is in progress.
   private var startTime: ContinuousClock.Instant?
@@ -63,7 +65,13 @@ struct ConnectionScanSchedule: Sendable {
   /// Requests a scan after a change. Changes that arrive together cause a single scan.
   mutating func request(now: ContinuousClock.Instant) {
     let isFirst = !hasResult && startTime == nil
-    schedule(at: isFirst ? now : now + max(Self.intervals.lowerBound, pause))
+    schedule(at: isFirst ? now : now + max(Self.requestDelay, pause))
+  }
+
+  /// Schedules the first scan that can release an address that has just been withdrawn.
+  mutating func recordWithdrawal(now: ContinuousClock.Instant) {
+    lastWithdrawalTime = now
+    schedule(at: now + max(HeldAddresses.convergenceTime, pause))
   }
 
   mutating func begin(now: ContinuousClock.Instant) -> Bool {
@@ -83,10 +91,11 @@ struct ConnectionScanSchedule: Sendable {
   ///
   /// - Parameter isDraining: Whether the node holds an address that it does not announce.
   mutating func scheduleNext(isDraining: Bool, mayBeFiltered: Bool, now: ContinuousClock.Instant) {
-    var interval = mayBeFiltered ? Self.filterInterval : Self.intervals.upperBound
+    var interval = mayBeFiltered ? Self.filterInterval : Self.restingInterval
     // The entry of a client that has disappeared can last for a day.
     if isDraining, let lastWithdrawalTime {
-      interval = min(max((now - lastWithdrawalTime) / 2, Self.intervals.lowerBound), interval)
+      let age = now - lastWithdrawalTime
+      interval = min(max(age / 2, HeldAddresses.convergenceTime - age), interval)
     }
     schedule(at: now + max(interval, pause))
   }

@@ -1,6 +1,7 @@
 import Announcement
 import ClusterConfiguration
 import KubernetesAPI
+import MetalLBAPI
 import NetworkAddresses
 
 /// Runs connection handover on one node. It collects what the ``HandoverPlanner`` needs, and turns its plan into rules
@@ -148,7 +149,8 @@ struct Handover: FeaturePlanner {
 
   private mutating func updateAddresses(in pass: Pass) {
     var (new, announced) = (Addresses(), Set<IPAddress>())
-    (nodeAddresses, layer2Addresses) = (pass.overview.cluster.nodeAddresses, [])
+    nodeAddresses = pass.overview.cluster.nodeAddresses
+    let oldLayer2Addresses = exchange(&layer2Addresses, with: [])
     for service in pass.services.values {
       new.all.formUnion(service.addresses)
       if service.isAnnounced { announced.formUnion(service.addresses) }
@@ -162,10 +164,13 @@ struct Handover: FeaturePlanner {
     }
     if exchange(&addresses, with: new) != new { (planner, isNetworkOutdated) = (nil, true) }
     heldBitmap = nil
-    if !held.setAnnounced(announced, now: pass.now).isDisjoint(with: new.movable) {
-      scans.lastWithdrawalTime = pass.now
-      scans.request(now: pass.now)
-    }
+    let withdrawn = held.setAnnounced(announced, now: pass.now).intersection(new.movable)
+    // A node that stays in a short chain of a routed address causes no work, so it can wait for the next scan at rest. A
+    // user may be watching the count of a node that announces nothing.
+    let canWait =
+      withdrawn.isDisjoint(with: oldLayer2Addresses) && !announced.isEmpty
+      && peers.all.count < SpeakerResponse.Handover.recommendedChainLength
+    if !withdrawn.isEmpty, !canWait { scans.recordWithdrawal(now: pass.now) }
   }
 
   /// Returns the node's links, or nil until its interfaces are known.
