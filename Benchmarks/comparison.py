@@ -8,6 +8,7 @@ import sys
 import time
 
 from harness import NAMESPACE, UPSTREAM, guide
+from harness.api import metallb_object
 from harness.commands import run
 from harness.control_plane import ControlPlane
 from harness.installation import Installation
@@ -38,6 +39,19 @@ class UpstreamChart(Installation):
         import_upstream_images(lab)
         run(guide.commands("docs/installation/helm.md", "Create the namespace"))
         run(f"helm install metallb {UPSTREAM}/chart -n {NAMESPACE} --set frrk8s.enabled={json.dumps(uses_frr_k8s)}")
+        self.wait_for_pods()
+
+
+class UpstreamOperator(Installation):
+    """Upstream's operator from its manifest, with the native BGP backend."""
+
+    def __init__(self, lab):
+        self.attach(lab, "upstream")
+        import_upstream_images(lab)
+        self.apply_manifest((UPSTREAM / "operator/metallb-operator.yaml").read_text())
+        self.api.wait_for_webhook("MetalLB")
+        self.api.apply(metallb_object("MetalLB", "metallb", bgpBackend="native"))
+        run(f"kubectl -n {NAMESPACE} wait --for=condition=Available metallb/metallb --timeout=4m")
         self.wait_for_pods()
 
 

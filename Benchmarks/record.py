@@ -18,7 +18,7 @@ import sys
 import time
 import traceback
 
-from comparison import OURS, THEIRS, UpstreamChart, write_results
+from comparison import OURS, THEIRS, UpstreamChart, UpstreamOperator, write_results
 from harness import BINARIES, NAMESPACE, ROOT, UPSTREAM, faults
 from harness.commands import is_isolated, run
 from harness.installation import Installation
@@ -40,9 +40,10 @@ def samples(*command):
 
 def on_labs(measure_lab):
     """Measures each implementation on a new lab, with the default timers of MetalLB and Kubernetes."""
-    for name in OURS, THEIRS, THEIRS_WITH_FRR_K8S:
+    installers = {OURS: Installation, THEIRS: UpstreamOperator, THEIRS_WITH_FRR_K8S: lambda lab: UpstreamChart(lab, True)}
+    for name, install in installers.items():
         with Lab() as lab, lab.as_client():
-            installation = Installation(lab) if name == OURS else UpstreamChart(lab, name == THEIRS_WITH_FRR_K8S)
+            installation = install(lab)
             services = installation.serve(bgp_policy="Cluster", holdTime=None, extensions=None)
             for row, value in measure_lab(installation, services):
                 yield name, row, value
@@ -160,9 +161,7 @@ BENCHMARKS = {
     "installation": lambda: on_labs(installation_memory),
     "failover": lambda: on_labs(failover),
     "recovery": lambda: script("recovery"),
-    "changes-services": lambda: script("changes", "--parts=services"),
-    "changes-others": lambda: script("changes", "--parts=others"),
-    "changes-sizes": lambda: script("changes", "--parts=sizes", *(["--sizes=10"] if options.smoke else [])),
+    "changes": lambda: script("changes", *(["--sizes=10", "--count=1"] if options.smoke else [])),
     "backlog": lambda: workload("backlog", 2000),
     "bgp-services": lambda: workload("bgp-services", 1000),
     "bgp": lambda: workload("bgp", 100_000),

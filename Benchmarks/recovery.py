@@ -16,12 +16,13 @@ import time
 from collections.abc import Iterator
 
 from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock
-from harness import BINARIES, NAMESPACE, ROOT, UPSTREAM, faults, reports
+from harness import BINARIES, NAMESPACE, UPSTREAM, faults, reports
 from harness.api import condition, metallb_object, new_object
 from harness.commands import run
 from harness.data_planes import CILIUM, OVN_SHARED, imitating, marking_objects, wait_for_controllers, wait_for_data_plane
 from harness.installation import Installation
 from harness.lab import Lab, LabOptions
+from harness.traefik import use_local_binary
 from harness.traffic import Requests, Streams, fetch, last_failures, wait_until_serving
 from harness.waiting import wait_until
 
@@ -59,14 +60,14 @@ def deploy_traefik(installation: Installation, replicas: int = 2) -> None:
     """Runs Pods of Traefik with HTTP/3 on port 8443, and an Ingress for the Service `web`."""
     run("""kubectl create clusterrolebinding traefik --clusterrole=cluster-admin --serviceaccount=default:default
         kubectl create ingress web --rule='/*=web:80'""")
-    files = {"traefik": (ROOT / ".build/programs/bin/traefik").resolve(), "lib": "/lib", "lib64": "/lib64"}
     entry_points = ["web.address=:8080", "quic.address=:8443", "quic.http3=true", "quic.http.tls=true"]
+    pod = {"containers": [{}]}
+    use_local_binary(pod)
     installation.deploy(
         "rolling",
         replicas,
-        volumes=[{"name": name, "hostPath": {"path": str(path)}} for name, path in files.items()],
-        volumeMounts=[{"name": name, "mountPath": f"/{name}", "readOnly": True} for name in files],
-        command=["/traefik"],
+        volumes=pod["volumes"],
+        **pod["containers"][0],
         args=["--providers.kubernetesingress", "--global.checknewversion=false", *(f"--entrypoints.{x}" for x in entry_points)],
         lifecycle={"preStop": {"sleep": {"seconds": 5}}},
     )
@@ -171,6 +172,16 @@ def logged_at(log: str, message: str) -> float:
     return datetime.datetime.fromisoformat(json.loads(line)["ts"]).timestamp()
 
 
+def cpu_during(pid: int, seconds: float) -> float:
+    before = cpu_clock(pid)
+    time.sleep(seconds)
+    return cpu_clock(pid) - before
+
+
+def wait_until_idle(pid: int) -> None:
+    wait_until(lambda: cpu_during(pid, 3) < 0.06, "the speaker uses less than 2% of a core", timeout=600, interval=0)
+
+
 def large_bypasses(installation: Installation) -> Rows:
     lab, api = installation.lab, installation.api
     [address, _] = api.wait_for_addresses("web")
@@ -183,6 +194,10 @@ def large_bypasses(installation: Installation) -> Rows:
         item for item in api.list("EndpointSlice", labels="kubernetes.io/service-name=web") if item["addressType"] == "IPv4"
     ]
     fields = {name: template[name] for name in ("addressType", "endpoints", "ports")}
+    # Each Service has nine Pods, of which only two exist.
+    for number in range(7):
+        node = lab.nodes[number % 2]
+        fields["endpoints"].append({"addresses": [str(ipaddress.ip_network(lab.pod_network(node))[200 + number])], "nodeName": node})
     for name in (f"many-{index}" for index in range(BYPASSED_SERVICES)):
         installation.create_service(
             name, "many", selector=None, ipFamilyPolicy="SingleStack", allocateLoadBalancerNodePorts=False
@@ -192,9 +207,13 @@ def large_bypasses(installation: Installation) -> Rows:
     api.wait_for_addresses(name)
     for _ in range(options.rounds):
         node = wait_until_healthy(lab, address)
+        other = lab.other_node(node)
+        [speaker] = lab.pod_processes(installation.speakers(other)[0])
+        wait_until_idle(speaker)
         with faults.isolated(lab, node):
-            other = lab.other_node(node)
-            time.sleep(10)
+            yield f"With {BYPASSED_SERVICES:,} Services: CPU time in the 10 seconds after a crash (s)", cpu_during(speaker, 10)
+            time.sleep(5)
+            yield f"With {BYPASSED_SERVICES:,} Services: CPU use while the bypass lasts (%)", 100 * cpu_during(speaker, 16) / 16
             # With this many rules of kube-proxy, `nft` takes too long to observe the table's creation.
             log = run(f"kubectl -n {NAMESPACE} logs --since=1m {installation.speakers(other)[0]['metadata']['name']}")
             seconds = logged_at(log, "keeping new connections away from the Pods") - logged_at(log, "is considered dead")

@@ -32,7 +32,7 @@ import Testing
 
   @Test func `Other results make the README, the tables and the charts out of date`() throws {
     let error = try check { $0.replacing(/\[.*\]/, with: "[1, 2, null]") }
-    for file in ["README.md", "benchmarks.md", "benchmark-startup.svg", "benchmark-memory.svg"] {
+    for file in ["README.md", "benchmarks.md", "benchmark-summary.svg"] {
       #expect(error?.contains(file) == true, "\(file)")
     }
   }
