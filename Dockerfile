@@ -1,6 +1,6 @@
 # Builds the MetalLB image with Podman 4, Buildah or Docker:
 #
-#   podman build -t localhost/metallb:v1.0.0 .
+#   podman build -t localhost/metallb:v1.1.0 .
 #
 # The stage `development` is the image of hack/in-container and .devcontainer. The stage `symbols` has the symbol file for crash reports.
 

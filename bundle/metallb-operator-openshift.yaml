@@ -4029,10 +4029,13 @@ spec:
                 properties:
                   version:
                     type: string
-                    description: Version of the operator that has completed the rollout, such as 1.0.0.
+                    description: Version of the operator that has completed the rollout, as MAJOR.MINOR.PATCH.
                   image:
                     type: string
                     description: Image of the speakers, or of the controller if the speakers are disabled.
+                  operatorRevision:
+                    type: string
+                    description: The label pod-template-hash of the last operator Pod that has completed a rollout. It changes with the image and with the environment variables of the operator.
               conditions:
                 type: array
                 description: 'Conditions of the installation: Available (all components are ready), Progressing (a rollout is in progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot finish without your intervention), and PlatformSupported (the cluster meets MetalLB''s requirements).'
@@ -6530,7 +6533,7 @@ metadata:
   labels:
     app: metallb
     component: webhook-server
-    metallb.io/version: 1.0.0
+    metallb.io/version: 1.1.0
 spec:
   replicas: 1
   selector:
@@ -6568,7 +6571,7 @@ spec:
         runAsNonRoot: true
       containers:
       - name: webhook-server
-        image: localhost/metallb:v1.0.0
+        image: localhost/metallb:v1.1.0
         command:
         - /controller
         args:
@@ -6651,7 +6654,7 @@ metadata:
     app: metallb
     component: operator
     control-plane: controller-manager
-    metallb.io/version: 1.0.0
+    metallb.io/version: 1.1.0
 spec:
   replicas: 1
   selector:
@@ -6689,7 +6692,7 @@ spec:
         runAsNonRoot: true
       containers:
       - name: manager
-        image: localhost/metallb:v1.0.0
+        image: localhost/metallb:v1.1.0
         command:
         - /manager
         args:
@@ -6707,13 +6710,18 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.name
+        - name: POD_TEMPLATE_HASH
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: metadata.labels['pod-template-hash']
         - name: SERVICE_ACCOUNT_NAME
           valueFrom:
             fieldRef:
               apiVersion: v1
               fieldPath: spec.serviceAccountName
         - name: CONTROLLER_IMAGE
-          value: localhost/metallb:v1.0.0
+          value: localhost/metallb:v1.1.0
         - name: DEPLOY_SERVICEMONITORS
           value: auto
         - name: FRRK8S_EXTERNAL_NAMESPACE
@@ -6729,7 +6737,7 @@ spec:
         - name: OPERAND_LIVENESS_PORT
           value: "7472"
         - name: SPEAKER_IMAGE
-          value: localhost/metallb:v1.0.0
+          value: localhost/metallb:v1.1.0
         ports:
         - name: webhook
           containerPort: 9443

@@ -4028,10 +4028,13 @@ spec:
                 properties:
                   version:
                     type: string
-                    description: Version of the operator that has completed the rollout, such as 1.0.0.
+                    description: Version of the operator that has completed the rollout, as MAJOR.MINOR.PATCH.
                   image:
                     type: string
                     description: Image of the speakers, or of the controller if the speakers are disabled.
+                  operatorRevision:
+                    type: string
+                    description: The label pod-template-hash of the last operator Pod that has completed a rollout. It changes with the image and with the environment variables of the operator.
               conditions:
                 type: array
                 description: 'Conditions of the installation: Available (all components are ready), Progressing (a rollout is in progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot finish without your intervention), and PlatformSupported (the cluster meets MetalLB''s requirements).'
@@ -6410,7 +6413,7 @@ metadata:
   labels:
     app: metallb
     component: webhook-server
-    metallb.io/version: 1.0.0
+    metallb.io/version: 1.1.0
 spec:
   replicas: 1
   selector:
@@ -6450,7 +6453,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: webhook-server
-        image: localhost/metallb:v1.0.0
+        image: localhost/metallb:v1.1.0
         command:
         - /controller
         args:
@@ -6533,7 +6536,7 @@ metadata:
     app: metallb
     component: operator
     control-plane: controller-manager
-    metallb.io/version: 1.0.0
+    metallb.io/version: 1.1.0
 spec:
   replicas: 1
   selector:
@@ -6573,7 +6576,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: manager
-        image: localhost/metallb:v1.0.0
+        image: localhost/metallb:v1.1.0
         command:
         - /manager
         args:
@@ -6591,19 +6594,24 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.name
+        - name: POD_TEMPLATE_HASH
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: metadata.labels['pod-template-hash']
         - name: SERVICE_ACCOUNT_NAME
           valueFrom:
             fieldRef:
               apiVersion: v1
               fieldPath: spec.serviceAccountName
         - name: CONTROLLER_IMAGE
-          value: localhost/metallb:v1.0.0
+          value: localhost/metallb:v1.1.0
         - name: FRRK8S_EXTERNAL_NAMESPACE
           value: frr-k8s-system
         - name: IMAGE_ARCHITECTURES
           value: amd64,arm64
         - name: SPEAKER_IMAGE
-          value: localhost/metallb:v1.0.0
+          value: localhost/metallb:v1.1.0
         ports:
         - name: webhook
           containerPort: 9443

@@ -1799,10 +1799,15 @@ spec:
                 properties:
                   version:
                     type: string
-                    description: Version of the operator that has completed the rollout, such as 1.0.0.
+                    description: Version of the operator that has completed the rollout, as MAJOR.MINOR.PATCH.
                   image:
                     type: string
                     description: Image of the speakers, or of the controller if the speakers are disabled.
+                  operatorRevision:
+                    type: string
+                    description: >-
+                      The label pod-template-hash of the last operator Pod that has completed a rollout. It changes
+                      with the image and with the environment variables of the operator.
               conditions:
                 type: array
                 description: >-

@@ -10,18 +10,18 @@ schema: olm.channel
 package: metallb-operator
 name: stable
 entries:
-- name: metallb-operator.v1.0.0
-  skipRange: <1.0.0 || >=4.8.0 <6.0.0
+- name: metallb-operator.v1.1.0
+  skipRange: <1.1.0 || >=4.8.0 <6.0.0
 ---
 schema: olm.bundle
 package: metallb-operator
-name: metallb-operator.v1.0.0
-image: localhost/metallb-bundle:v1.0.0
+name: metallb-operator.v1.1.0
+image: localhost/metallb-bundle:v1.1.0
 properties:
 - type: olm.package
   value:
     packageName: metallb-operator
-    version: 1.0.0
+    version: 1.1.0
 - type: olm.gvk
   value:
     group: metallb.io
@@ -279,7 +279,7 @@ properties:
       capabilities: Full Lifecycle
       categories: Networking
       certified: "false"
-      containerImage: localhost/metallb:v1.0.0
+      containerImage: localhost/metallb:v1.1.0
       description: A load balancer for bare-metal Kubernetes clusters.
       features.operators.openshift.io/cnf: "false"
       features.operators.openshift.io/cni: "false"
@@ -291,7 +291,7 @@ properties:
       features.operators.openshift.io/token-auth-aws: "false"
       features.operators.openshift.io/token-auth-azure: "false"
       features.operators.openshift.io/token-auth-gcp: "false"
-      olm.skipRange: <1.0.0 || >=4.8.0 <6.0.0
+      olm.skipRange: <1.1.0 || >=4.8.0 <6.0.0
       operatorframework.io/suggested-namespace: metallb-system
       operatorframework.io/suggested-namespace-template: '{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"metallb-system","labels":{"control-plane":"controller-manager","pod-security.kubernetes.io/audit":"privileged","pod-security.kubernetes.io/enforce":"privileged","pod-security.kubernetes.io/warn":"privileged"}}}'
       operators.operatorframework.io/internal-objects: '["configurationstates.metallb.io","servicebgpstatuses.metallb.io","servicel2statuses.metallb.io"]'
@@ -336,9 +336,9 @@ properties:
       url: https://example.org/metallb
 relatedImages:
 - name: bundle
-  image: localhost/metallb-bundle:v1.0.0
+  image: localhost/metallb-bundle:v1.1.0
 - name: metallb
-  image: localhost/metallb:v1.0.0
+  image: localhost/metallb:v1.1.0
 - name: frr
   image: quay.io/frrouting/frr:10.6.2
 - name: frr-k8s

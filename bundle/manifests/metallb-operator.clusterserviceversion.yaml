@@ -1,7 +1,7 @@
 apiVersion: operators.coreos.com/v1alpha1
 kind: ClusterServiceVersion
 metadata:
-  name: metallb-operator.v1.0.0
+  name: metallb-operator.v1.1.0
   namespace: placeholder
   labels:
     operatorframework.io/arch.amd64: supported
@@ -130,7 +130,7 @@ metadata:
     capabilities: Full Lifecycle
     categories: Networking
     certified: "false"
-    containerImage: localhost/metallb:v1.0.0
+    containerImage: localhost/metallb:v1.1.0
     description: A load balancer for bare-metal Kubernetes clusters.
     features.operators.openshift.io/cnf: "false"
     features.operators.openshift.io/cni: "false"
@@ -142,7 +142,7 @@ metadata:
     features.operators.openshift.io/token-auth-aws: "false"
     features.operators.openshift.io/token-auth-azure: "false"
     features.operators.openshift.io/token-auth-gcp: "false"
-    olm.skipRange: <1.0.0 || >=4.8.0 <6.0.0
+    olm.skipRange: <1.1.0 || >=4.8.0 <6.0.0
     operatorframework.io/suggested-namespace: metallb-system
     operatorframework.io/suggested-namespace-template: '{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"metallb-system","labels":{"control-plane":"controller-manager","pod-security.kubernetes.io/audit":"privileged","pod-security.kubernetes.io/enforce":"privileged","pod-security.kubernetes.io/warn":"privileged"}}}'
     operators.operatorframework.io/internal-objects: '["configurationstates.metallb.io","servicebgpstatuses.metallb.io","servicel2statuses.metallb.io"]'
@@ -159,7 +159,7 @@ spec:
     This operator requires Kubernetes 1.26 or later and, because it includes NetworkPolicies, Operator Lifecycle Manager (OLM) v0.32 or later. On OpenShift 4.13 to 4.19, it requires a patch release from September 2025 or later.
 
     This is an independent implementation of MetalLB. The upstream MetalLB project does not maintain or support it.
-  version: 1.0.0
+  version: 1.1.0
   minKubeVersion: 1.26.0
   maturity: stable
   provider:
@@ -1941,12 +1941,17 @@ spec:
         description: The release that is fully rolled out. After an upgrade or a rollback, it appears only when the controller and the speakers on all ready nodes have been replaced and are ready.
       - path: extensions.version
         displayName: Version
-        description: Version of the operator that has completed the rollout, such as 1.0.0.
+        description: Version of the operator that has completed the rollout, as MAJOR.MINOR.PATCH.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.image
         displayName: Image
         description: Image of the speakers, or of the controller if the speakers are disabled.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.operatorRevision
+        displayName: Operator Revision
+        description: The label pod-template-hash of the last operator Pod that has completed a rollout. It changes with the image and with the environment variables of the operator.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions
@@ -2628,7 +2633,7 @@ spec:
         label:
           app: metallb
           component: webhook-server
-          metallb.io/version: 1.0.0
+          metallb.io/version: 1.1.0
         spec:
           replicas: 1
           selector:
@@ -2668,7 +2673,7 @@ spec:
                   type: RuntimeDefault
               containers:
               - name: webhook-server
-                image: localhost/metallb:v1.0.0
+                image: localhost/metallb:v1.1.0
                 command:
                 - /controller
                 args:
@@ -2747,7 +2752,7 @@ spec:
           app: metallb
           component: operator
           control-plane: controller-manager
-          metallb.io/version: 1.0.0
+          metallb.io/version: 1.1.0
         spec:
           replicas: 1
           selector:
@@ -2788,7 +2793,7 @@ spec:
                   type: RuntimeDefault
               containers:
               - name: manager
-                image: localhost/metallb:v1.0.0
+                image: localhost/metallb:v1.1.0
                 command:
                 - /manager
                 args:
@@ -2807,19 +2812,24 @@ spec:
                     fieldRef:
                       apiVersion: v1
                       fieldPath: metadata.name
+                - name: POD_TEMPLATE_HASH
+                  valueFrom:
+                    fieldRef:
+                      apiVersion: v1
+                      fieldPath: metadata.labels['pod-template-hash']
                 - name: SERVICE_ACCOUNT_NAME
                   valueFrom:
                     fieldRef:
                       apiVersion: v1
                       fieldPath: spec.serviceAccountName
                 - name: CONTROLLER_IMAGE
-                  value: localhost/metallb:v1.0.0
+                  value: localhost/metallb:v1.1.0
                 - name: FRRK8S_EXTERNAL_NAMESPACE
                   value: frr-k8s-system
                 - name: IMAGE_ARCHITECTURES
                   value: amd64,arm64
                 - name: SPEAKER_IMAGE
-                  value: localhost/metallb:v1.0.0
+                  value: localhost/metallb:v1.1.0
                 ports:
                 - name: webhook
                   containerPort: 9443
@@ -3268,7 +3278,7 @@ spec:
     - bgppeers.metallb.io
   relatedImages:
   - name: metallb
-    image: localhost/metallb:v1.0.0
+    image: localhost/metallb:v1.1.0
   - name: frr
     image: quay.io/frrouting/frr:10.6.2
   - name: frr-k8s

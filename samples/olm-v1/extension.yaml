@@ -7,7 +7,7 @@ spec:
   source:
     type: Image
     image:
-      ref: registry.example.org/metallb/metallb-catalog:v1.0.0
+      ref: registry.example.org/metallb/metallb-catalog:v1.1.0
 ---
 # Deleting this resource deletes MetalLB's CRDs, and with them all pools, advertisements and peers.
 apiVersion: olm.operatorframework.io/v1

@@ -7,6 +7,6 @@ metadata:
 spec:
   displayName: MetalLB in Swift
   sourceType: grpc
-  image: registry.example.org/metallb/metallb-catalog:v1.0.0
+  image: registry.example.org/metallb/metallb-catalog:v1.1.0
   grpcPodConfig:
     securityContextConfig: restricted

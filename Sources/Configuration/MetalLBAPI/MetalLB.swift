@@ -173,6 +173,8 @@ package struct MetalLB: KubernetesResource {
     package var version: String?
     /// The image of the speakers, or of the controller if the speakers are disabled.
     package var image: String?
+    /// The `pod-template-hash` of the last operator that has completed a rollout.
+    package var operatorRevision: String?
 
     package init(version: String?, image: String?) {
       self.version = version

@@ -27,10 +27,7 @@ package struct ClusterPKI: Sendable {
   ///   - server: The URL of the API server. Its certificate includes the host names `kubernetes.default.svc` and
   ///     `localhost`.
   ///   - addresses: The IP addresses of the API server.
-  ///   - isSelfSigned: Whether the CA is a root CA.
-  package init(
-    directory: String, server: String, addresses: [IPAddress], isSelfSigned: Bool = false
-  ) throws {
+  package init(directory: String, server: String, addresses: [IPAddress]) throws {
     self.directory = directory
     try LabFiles.makeDirectory(directory, mode: 0o700)
     let now = TimeSource.system.timeSinceEpoch.components.seconds
@@ -38,15 +35,11 @@ package struct ClusterPKI: Sendable {
     caKey = try PrivateKey.generateP256()
     let authority = CertificateTemplate(
       .authority, CertificateSubject(commonName: "lab"), validity: validity)
-    if isSelfSigned {
-      caCertificate = try authority.selfSigned(with: caKey)
-    } else {
-      let rootKey = try PrivateKey.generateP256()
-      let root = try CertificateTemplate(
-        .authority, CertificateSubject(commonName: "company"), validity: validity
-      ).selfSigned(with: rootKey)
-      caCertificate = try authority.issue(for: caKey, issuer: root, issuerKey: rootKey)
-    }
+    let rootKey = try PrivateKey.generateP256()
+    let root = try CertificateTemplate(
+      .authority, CertificateSubject(commonName: "company"), validity: validity
+    ).selfSigned(with: rootKey)
+    caCertificate = try authority.issue(for: caKey, issuer: root, issuerKey: rootKey)
     self.server = server
     try LabFiles.write(caCertificate.pem, to: "\(directory)/ca.crt")
     var template = CertificateTemplate(

@@ -11,7 +11,6 @@ package final class KubernetesCluster: Sendable {
     /// The container images, in addition to the pause image.
     package var images: [ImageArchive]
     package var proxyMode = ProxyMode.nftables
-    package var hasSelfSignedCA = false
 
     package init(binaries: KubernetesBinaries, images: [ImageArchive]) {
       self.binaries = binaries
@@ -52,7 +51,7 @@ package final class KubernetesCluster: Sendable {
 
     let pki = try ClusterPKI(
       directory: "\(directory)/pki", server: "https://\(address):6443",
-      addresses: [address, apiServiceIP], isSelfSigned: settings.hasSelfSignedCA)
+      addresses: [address, apiServiceIP])
     kubeconfig = try pki.addAccount("admin", user: "admin", group: "system:masters")
     try pki.addAccount("manager", user: "system:kube-controller-manager")
     try pki.addAccount("scheduler", user: "system:kube-scheduler")

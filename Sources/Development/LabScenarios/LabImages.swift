@@ -8,8 +8,6 @@ package enum LabImages {
   /// The paths of the tools that are copied from the speaker image into FRR's sidecar containers.
   static let tools = ["cp-tool", "frr-metrics", "frr-reloader.sh"]
 
-  /// The image of an older `metallb` executable.
-  package static let previous = "localhost/metallb:previous"
   /// The image of the echo server, which runs `metallb-lab echo`.
   package static let echo = "docker.io/lab/echo:1"
   /// The image in `samples/service.yaml`. Nodes cannot pull images, so the echo server is also imported under this
@@ -43,10 +41,12 @@ package enum LabImages {
     return archive
   }
 
-  /// Describes the archive with the image of an older `metallb` executable.
-  package static func previousArchive(metallb: String) -> ImageArchive {
-    ImageArchive(
-      layers: [layer(metallb: metallb)], images: [.init(name: previous, entrypoint: ["/metallb"])])
+  /// Describes the archive with the image of an older `metallb` executable, under the name in that version's manifest.
+  package static func previousArchive(metallb: String) async throws -> ImageArchive {
+    let version = try await CommandRunner.run([metallb, "--version"]).prefix { !$0.isWhitespace }
+    return ImageArchive(
+      layers: [layer(metallb: metallb)],
+      images: [.init(name: "localhost/metallb:v\(version)", entrypoint: ["/metallb"])])
   }
 
   private static func layer(metallb: String) -> ImageArchive.Layer {

@@ -50,10 +50,7 @@ struct LabOptions: ParsableArguments {
 
   @Option(
     help: .init(
-      """
-      An older metallb executable, to test upgrades. It is imported as \(LabImages.previous), and the cluster \
-      gets a root CA instead of an intermediate one.
-      """,
+      "An older metallb executable, to test upgrades. Its image has the name in that version's manifest.",
       valueName: "file"))
   var previous: String?
 
@@ -108,9 +105,8 @@ struct LabOptions: ParsableArguments {
           metallb: metallbPath(), names: [OperatorManifest.defaultImage] + image, hasFRR: hasFRR)
       ] + (upstream.map { [LabImages.upstreamArchive(from: $0)] } ?? []))
     if let previous {
-      cluster.images.append(LabImages.previousArchive(metallb: try LabFiles.resolve(previous)))
-      // An older release may not trust an intermediate CA.
-      cluster.hasSelfSignedCA = true
+      cluster.images.append(
+        try await LabImages.previousArchive(metallb: LabFiles.resolve(previous)))
     }
     cluster.proxyMode =
       if let proxy { proxy } else { try await cluster.binaries.defaultProxyMode() }

@@ -22,9 +22,11 @@ extension Reconciliation {
         contestedServices: reports.contestedServices, fieldWarnings: fieldWarnings),
       isPlatformKnown: snapshot.isPlatformKnown)
     let image = metalLB.runsSpeakers ? environment.images.speaker : environment.images.controller
-    let release = MetalLB.Release(version: ProductVersion.current, image: image.description)
+    let previous = metalLB.status?.extensions
+    var release = MetalLB.Release(version: ProductVersion.current, image: image.description)
+    release.operatorRevision = isUpdated ? environment.revision : previous?.operatorRevision
     // A release stays rolled out while its Pods restart.
-    if isUpdated || metalLB.status?.extensions == release { conditions?.release = release }
+    if isUpdated || previous == release { conditions?.release = release }
   }
 
   /// Determines the progress of the workloads, makes the changes that depend on it, and sets the conditions.

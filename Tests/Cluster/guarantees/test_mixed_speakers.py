@@ -98,11 +98,7 @@ def counting_owners(addresses):
     "other",
     [
         *(pytest.param(upstream_directory(version), id=version, marks=pytest.mark.upstream) for version in MIGRATED_VERSIONS),
-        pytest.param(
-            PREVIOUS_BINARY,
-            id="older-binary",
-            marks=pytest.mark.skipif(not PREVIOUS_BINARY, reason="needs METALLB_PREVIOUS_BINARY"),
-        ),
+        pytest.param(PREVIOUS_BINARY, id="older-binary", marks=pytest.mark.needs("previous-release")),
     ],
 )
 def test_addresses_keep_one_owner_while_speakers_are_replaced_in_both_directions(network, other, record_property):

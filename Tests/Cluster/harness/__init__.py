@@ -34,8 +34,9 @@ EARLIER_UPSTREAM_VERSIONS = _pin("EARLIER_UPSTREAM_VERSIONS").split()
 UPSTREAM_VERSION = UPSTREAM.name if UPSTREAM else NEWEST_UPSTREAM_VERSION
 # The releases that the migration and return tests run. Their directories are next to each other.
 MIGRATED_VERSIONS = list(dict.fromkeys([UPSTREAM_VERSION, EARLIER_UPSTREAM_VERSIONS[-1]]))
-# An older `metallb` binary, or None.
-PREVIOUS_BINARY = _path("METALLB_PREVIOUS_BINARY")
+# The commit of this project's previous version, and its binary. A test that runs the binary needs "previous-release".
+PREVIOUS_RELEASE = _pin("PREVIOUS_RELEASE")
+PREVIOUS_BINARY = ROOT / f".build/commits/{PREVIOUS_RELEASE[:8]}/.build/scripts/release/stripped/metallb"
 
 _directories = [BINARIES, ROOT / ".build/programs/bin", KUBERNETES, ROOT / ".build/kubernetes/bin", os.environ["PATH"]]
 os.environ["PATH"] = os.pathsep.join(map(str, _directories))

@@ -49,10 +49,8 @@ class Administrator:
 
     def wait_for_rollout(self, image):
         """Both images of the lab contain this version, so the page's rule for a changed image applies too."""
-        script = self.script("Wait for the last speaker")
-        by_image = script.replace(f"version}}'={VERSION}", f"image}}'={image}")
-        assert by_image != script
-        run(by_image + script)
+        self.follow("Wait after a change of the operator", "Wait for the last speaker")
+        assert run("kubectl -n metallb-system get metallb/metallb -o jsonpath='{.status.extensions.image}'") == image
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from harness import NAMESPACE, PREVIOUS_BINARY, faults
+from harness import NAMESPACE, PREVIOUS_BINARY, PREVIOUS_RELEASE, faults, guide
 from harness.commands import Background, run
 from harness.installation import Installation, operator_manifest
 from harness.lab import node_of
@@ -18,23 +18,35 @@ OLDER_MANIFEST = pytest.param(
     "gzip -dc Tests/Cluster/install/releases/a534f71d/manifest.yaml.gz", id="older-manifest", marks=pytest.mark.release
 )
 OLDER_BINARY = pytest.param(
-    [PREVIOUS_BINARY, "render", "install", "--image", "localhost/metallb:previous"],
+    f"git show {PREVIOUS_RELEASE}:bundle/metallb-operator.yaml",
     id="older-binary",
     marks=[
         pytest.mark.release,
         pytest.mark.lab(arguments=("--previous", str(PREVIOUS_BINARY))),
-        pytest.mark.skipif(not PREVIOUS_BINARY, reason="needs METALLB_PREVIOUS_BINARY"),
+        pytest.mark.needs("previous-release"),
     ],
 )
 
 
+def follow(heading):
+    run(guide.commands("docs/operations/production.md", heading), timeout=300)
+
+
 def upgrade(installation, manifest):
-    """Checks that the status names the new image only after the last speaker has been replaced."""
+    """Checks that the guide's wait ends only after the last speaker has been replaced."""
     image = f"localhost/metallb:v{VERSION}"
+    old_speakers = {pod["metadata"]["uid"] for pod in installation.speakers()}
+    is_new_version = installation.api.get("MetalLB", "metallb")["status"].get("extensions", {}).get("version") != VERSION
     installation.apply_manifest(manifest)
-    run(f"kubectl -n {NAMESPACE} wait metallb/metallb --for=jsonpath='{{.status.extensions.image}}'={image} --timeout=4m")
-    assert [pod["spec"]["containers"][0]["image"] for pod in installation.speakers()] == [image] * len(installation.lab.nodes)
-    assert installation.api.get("MetalLB", "metallb")["status"]["extensions"]["version"] == VERSION
+    follow("Wait for the last speaker")
+    # The older manifest runs the current binary, and so reports this version from the start.
+    if not is_new_version:
+        follow("Wait after a change of the operator")
+    speakers = installation.speakers()
+    assert old_speakers.isdisjoint(pod["metadata"]["uid"] for pod in speakers)
+    assert [pod["spec"]["containers"][0]["image"] for pod in speakers] == [image] * len(installation.lab.nodes)
+    status = installation.api.get("MetalLB", "metallb")["status"]["extensions"]
+    assert (status["version"], status["image"]) == (VERSION, image)
 
 
 @contextlib.contextmanager
@@ -82,3 +94,13 @@ def test_a_service_keeps_its_address_and_connections_in_an_upgrade_and_a_rollbac
         assert not requests.failures(), change
     # The next test has to remove the objects of both versions.
     lab.installed_manifest = f"{older}\n---\n{operator_manifest()}"
+
+
+@pytest.mark.release
+def test_the_wait_for_the_last_speaker_holds_after_a_change_of_the_operators_environment(lab, installation):
+    follow("Wait after a change of the operator")
+    # The next test has to install the operator again.
+    lab.installed_manifest += "\n"
+    run(f"kubectl -n {NAMESPACE} set env deployment/metallb-operator-controller-manager METRICS_PORT=9199")
+    follow("Wait after a change of the operator")
+    assert ["--port=9199" in pod["spec"]["containers"][0]["args"] for pod in installation.speakers()] == [True] * len(lab.nodes)

@@ -183,6 +183,10 @@ import Testing
           ),
           ("POD_NAME", nil, "Identity of this replica for leader election."),
           (
+            "POD_TEMPLATE_HASH", nil,
+            "The label `pod-template-hash` of the operator's Pod. It appears in `status.extensions.operatorRevision` of the `MetalLB` resource when a rollout has finished."
+          ),
+          (
             "HOSTNAME", nil,
             "Prefix of the random identity that the operator uses if `POD_NAME` is not set."
           ),

@@ -31,6 +31,20 @@ import Testing
     #expect(release?.image == PlanFixture.newImage)
   }
 
+  @Test func `An operator with another environment is named only after its last speaker is ready`()
+    async throws
+  {
+    fixture.restart(["POD_TEMPLATE_HASH": "old"])
+    try await fixture.install()
+    fixture.restart(["POD_TEMPLATE_HASH": "new", "METRICS_PORT": "9999"])
+    try await fixture.reconcile()
+    #expect(release?.operatorRevision == "old" && release?.version == ProductVersion.current)
+    try await fixture.reportReady(["controller"])
+    #expect(release?.operatorRevision == "old")
+    try await fixture.reportReady()
+    #expect(release?.operatorRevision == "new")
+  }
+
   @Test func `The release stays while its Pods restart`() async throws {
     try await fixture.install()
     try await fixture.update(["logLevel": "debug"])

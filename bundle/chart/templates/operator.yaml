@@ -2258,7 +2258,7 @@ metadata:
   labels:
     app: metallb
     component: webhook-server
-    metallb.io/version: 1.0.0
+    metallb.io/version: 1.1.0
   annotations:
     argocd.argoproj.io/sync-wave: "-1"
 spec:
@@ -2364,7 +2364,7 @@ metadata:
     app: metallb
     component: operator
     control-plane: controller-manager
-    metallb.io/version: 1.0.0
+    metallb.io/version: 1.1.0
   annotations:
     argocd.argoproj.io/sync-wave: "-1"
 spec:
@@ -2408,6 +2408,11 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.name
+        - name: POD_TEMPLATE_HASH
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: metadata.labels['pod-template-hash']
         - name: SERVICE_ACCOUNT_NAME
           valueFrom:
             fieldRef:

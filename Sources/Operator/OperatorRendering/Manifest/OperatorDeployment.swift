@@ -64,6 +64,7 @@ package enum OperatorDeployment {
     return [
       EnvVar(name: "OPERATOR_NAMESPACE", fieldPath: "metadata.namespace"),
       EnvVar(name: "POD_NAME", fieldPath: "metadata.name"),
+      EnvVar(name: "POD_TEMPLATE_HASH", fieldPath: "metadata.labels['pod-template-hash']"),
       .serviceAccount,
     ] + named.sorted { $0.key < $1.key }.map { EnvVar(name: $0.key, value: $0.value) }
   }

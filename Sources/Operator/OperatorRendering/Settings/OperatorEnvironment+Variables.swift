@@ -47,6 +47,7 @@ extension OperatorEnvironment {
     self.kubernetesServicePort = servicePort
     nameAffixes = NameAffixes(
       account: reader.value("SERVICE_ACCOUNT_NAME") ?? "", original: ServiceAccountName.operator)
+    revision = reader.value("POD_TEMPLATE_HASH")
     self.tls = tls
     externalFRRK8sNamespace = reader.value("FRRK8S_EXTERNAL_NAMESPACE")
     usesNetworkOperatorFRRK8s = reader.isEnabled("DEPLOY_FRRK8S_FROM_CNO")

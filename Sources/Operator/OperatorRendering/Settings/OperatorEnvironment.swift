@@ -8,6 +8,8 @@ package struct OperatorEnvironment: Sendable, Hashable {
   /// The prefix and suffix that were added to the installation's object names, for example by kustomize. Objects that
   /// the operator renders have fixed names.
   package var nameAffixes = NameAffixes()
+  /// The `pod-template-hash` of the operator's Pod, which changes with its image and with these variables.
+  package var revision: String?
   package var images: Images
   package var ports: Ports
   package var monitors = Monitors.none
