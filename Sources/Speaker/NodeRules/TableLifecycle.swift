@@ -34,7 +34,7 @@ struct TableLifecycle: Sendable {
       }
   }
 
-  /// Whether the kernel has exactly ``rules``.
+  /// Whether no write of ``rules`` is due or in progress.
   var isCurrent: Bool { isInstalled && !isOutdated && write == nil }
 
   var nextDeadline: ContinuousClock.Instant? { write == nil ? retry?.time ?? refreshTime : nil }
@@ -45,9 +45,11 @@ struct TableLifecycle: Sendable {
     return retry?.time != nil
   }
 
-  mutating func set(_ new: RuleSet) {
+  /// - Parameter canWait: Returns whether the previous rules may stay in the kernel until the next write.
+  mutating func set(_ new: RuleSet, canWait: (RuleSet) -> Bool = { _ in false }) {
     if exchange(&isUnwanted, with: false) { retry = nil }
-    if exchange(&rules, with: new) != new { isOutdated = true }
+    let old = exchange(&rules, with: new)
+    if old != new, old.map(canWait) != true { isOutdated = true }
   }
 
   /// Writes nothing until there are new rules.

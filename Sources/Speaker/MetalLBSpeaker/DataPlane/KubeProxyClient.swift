@@ -19,6 +19,7 @@ struct KubeProxyClient: Sendable {
   private static let httpClient = {
     var options = HTTPClient.Configuration()
     options.connectionPool.retryConnectionEstablishment = false
+    options.tracing.tracer = nil
     return HTTPClient(eventLoopGroup: EventLoopTaskExecutor.shared.loop, configuration: options)
   }()
 

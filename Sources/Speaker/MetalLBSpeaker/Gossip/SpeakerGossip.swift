@@ -267,11 +267,14 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 
   private func handle(_ view: MembershipView, _ events: [MembershipStateMachine.Event]) {
     guard view.isInitialJoinComplete else { return }
-    let isSplitBrainPossible = state.withLock { state in
-      state.view = view
-      return events.map { state.gracefulDepartures.recordAndDetectSplitBrain($0) }.contains(true)
+    let (old, isSplitBrainPossible) = state.withLock { state in
+      let signs = events.map { state.gracefulDepartures.recordAndDetectSplitBrain($0) }
+      return (exchange(&state.view, with: view), signs.contains(true))
     }
     membershipKnown.open()
+    // The state machine already has the metadata that it has published.
+    let own = [old, view].map { $0?.members.first { $0.name == nodeName }?.metadata }
+    if events.isEmpty, old != nil, own[0] != own[1] { return }
     changes.send(())
     if isSplitBrainPossible { possibleSplitBrains.send(()) }
   }

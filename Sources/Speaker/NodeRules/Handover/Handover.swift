@@ -126,7 +126,14 @@ struct Handover: FeaturePlanner {
     }
 
     plan(on: network.links, node: pass.node)
-    table.set(.handover(rules))
+    table.set(.handover(rules)) { previous in
+      // The policy of a deleted address only forwards packets of connections that have ended.
+      guard case .handover(var old) = previous, old.policies.count > rules.policies.count else {
+        return false
+      }
+      old.policies = old.policies.filter { addresses.movable.contains($0.key) }
+      return old == rules
+    }
     verifier.update(probes, isDisrupted: peers.mayBeOutdated || peers.isAwaitingPeers, now: now)
     if table.isInstalled, !isChecking, verifier.timeUntilCheck(now: now) == .zero {
       isChecking = true
