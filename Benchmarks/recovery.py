@@ -17,6 +17,7 @@ from collections.abc import Iterator
 
 from comparison import OURS, THEIRS, Comparison, UpstreamChart, cpu_clock
 from harness import BINARIES, NAMESPACE, UPSTREAM, faults, reports
+from harness.aliases import JSONObject
 from harness.api import condition, metallb_object, new_object
 from harness.commands import run
 from harness.data_planes import CILIUM, OVN_SHARED, imitating, marking_objects, wait_for_controllers, wait_for_data_plane
@@ -61,7 +62,7 @@ def deploy_traefik(installation: Installation, replicas: int = 2) -> None:
     run("""kubectl create clusterrolebinding traefik --clusterrole=cluster-admin --serviceaccount=default:default
         kubectl create ingress web --rule='/*=web:80'""")
     entry_points = ["web.address=:8080", "quic.address=:8443", "quic.http3=true", "quic.http.tls=true"]
-    pod = {"containers": [{}]}
+    pod: JSONObject = {"containers": [{}]}
     use_local_binary(pod)
     installation.deploy(
         "rolling",
