@@ -267,7 +267,9 @@ def parse_options():
         help="a metallb binary (default: this project's); set METALLB_UPSTREAM to add upstream",
     )
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS, help="the parts to run (default: all)")
-    parser.add_argument("--cases", default="", metavar="REGEX", help=f"selects among the cases of the part services: {list(CASES)}")
+    parser.add_argument(
+        "--cases", default="", metavar="REGEX", help=f"selects among the cases of the part services: {list(CASES)}"
+    )
     parser.add_argument("--proxy-mode", choices=["iptables", "nftables"], help="the mode of kube-proxy (default: nftables)")
     parser.add_argument("--rounds", type=int, default=3, help="the number of rounds (default: %(default)s)")
     parser.add_argument("--count", type=int, default=6, help="the number of changes in a batch (default: %(default)s)")

@@ -198,7 +198,9 @@ def large_bypasses(installation: Installation) -> Rows:
     # Each Service has nine Pods, of which only two exist.
     for number in range(7):
         node = lab.nodes[number % 2]
-        fields["endpoints"].append({"addresses": [str(ipaddress.ip_network(lab.pod_network(node))[200 + number])], "nodeName": node})
+        fields["endpoints"].append(
+            {"addresses": [str(ipaddress.ip_network(lab.pod_network(node))[200 + number])], "nodeName": node}
+        )
     for name in (f"many-{index}" for index in range(BYPASSED_SERVICES)):
         installation.create_service(
             name, "many", selector=None, ipFamilyPolicy="SingleStack", allocateLoadBalancerNodePorts=False

@@ -23,7 +23,11 @@ SETTLING_SECONDS = 5
 QUANTITIES = "wakeups", "nftables commits", "gossip messages", "requests to kube-proxy", "writes to the API server"
 # The budgets for each of QUANTITIES, as the mean of three speakers and in addition to their work at rest.
 BUDGETS = {
-    ("layer2", "Cluster", 4): {"creation": (99, 9, 99, 9, 9), "endpoint change": (99, 9, 99, 9, 9), "deletion": (99, 9, 99, 9, 9)},
+    ("layer2", "Cluster", 4): {
+        "creation": (99, 9, 99, 9, 9),
+        "endpoint change": (99, 9, 99, 9, 9),
+        "deletion": (99, 9, 99, 9, 9),
+    },
     ("layer2", "Local", 6): {"creation": (99, 9, 99, 9, 9), "endpoint change": (99, 9, 99, 9, 9), "deletion": (99, 9, 99, 9, 9)},
     ("bgp", "Local", 4): {"creation": (99, 9, 99, 9, 9), "endpoint change": (99, 9, 99, 9, 9), "deletion": (99, 9, 99, 9, 9)},
 }
