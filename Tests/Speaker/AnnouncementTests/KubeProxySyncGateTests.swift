@@ -382,6 +382,16 @@ private struct FakeKubeProxy {
     #expect(end < .seconds(seconds == 5 ? 9.2 : 14.01))
   }
 
+  @Test func `A slow sync of a new Service is polled only a few times`() throws {
+    var proxy = FakeKubeProxy()
+    var gate = Self.gate(knowing: proxy)
+    proxy.recordChange(at: .seconds(2.95), syncDuration: .seconds(1.5))
+    proxy.recordChange(at: .seconds(3))
+    let web = Self.snapshot(["192.0.2.1"], hasUDP: false)
+    let wait = try Self.wait(&gate, for: web, proxy, creationTime: .seconds(2.95))
+    #expect(wait.requests.count <= 8 && wait.end == .seconds(3) + KubeProxySyncGate.timeout)
+  }
+
   @Test func `A sync of unknown length does not count as a backlog`() throws {
     var proxy = FakeKubeProxy()
     proxy.recordChange(at: .seconds(2.96), syncDuration: .milliseconds(10))

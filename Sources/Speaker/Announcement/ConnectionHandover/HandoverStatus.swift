@@ -100,6 +100,10 @@ package struct AddressBitmap: Sendable, Hashable {
   /// Returns whether the set contains the addresses with this ``bit(of:)``.
   package func contains(bit: Int) -> Bool { bytes[bit / 8] & 1 << (bit % 8) != 0 }
 
+  package func bits(differingFrom other: Self) -> [Int] {
+    self == other ? [] : (0..<Self.bitCount).filter { contains(bit: $0) != other.contains(bit: $0) }
+  }
+
   package func isSubset(of other: Self) -> Bool {
     zip(bytes, other.bytes).allSatisfy { $0 & ~$1 == 0 }
   }

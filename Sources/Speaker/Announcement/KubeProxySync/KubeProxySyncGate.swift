@@ -332,7 +332,7 @@ package struct KubeProxySyncGate: Sendable {
       guard let pause = history.pause else { return now }
       // The end of that sync stays on the health page for the whole pause.
       if isSyncingCreation(for: wait, in: family) {
-        return wait.creationTime.map { $0 + pause / 2 }
+        return wait.creationTime.map { now < $0 + pause / 2 ? $0 + pause / 2 : now + pause / 4 }
       }
       // No traffic depends on a new Service yet, so leave its sync more time to finish.
       let allowance = wait.creationTime == nil ? Self.pollInterval : Self.pollInterval * 2

@@ -411,7 +411,7 @@ struct NodeTable: Sendable {
 
 extension Set {
   /// Inserts or removes an element.
-  mutating func set(_ element: Element, isMember: Bool) {
+  package mutating func set(_ element: Element, isMember: Bool) {
     if isMember { insert(element) } else { remove(element) }
   }
 }

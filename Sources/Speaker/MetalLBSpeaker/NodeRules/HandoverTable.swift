@@ -59,7 +59,9 @@ struct HandoverTable: Sendable {
 
   /// Returns the table, which exists only while it forwards packets or counts probes.
   func table(for contents: HandoverRules) -> RuleTable<IPAddress, HandoverPolicy> {
-    let policies = contents.policies.filter { $0.key.family == family }
+    let isSingleStack = contents.policies.keys.allSatisfy { $0.family == family }
+    let policies =
+      isSingleStack ? contents.policies : contents.policies.filter { $0.key.family == family }
     var layout = layout(for: contents)
     if policies.isEmpty, layout.counters == [Self.counterName] { layout.chains = [] }
     var chains: [HandoverPolicy: String] = [:]

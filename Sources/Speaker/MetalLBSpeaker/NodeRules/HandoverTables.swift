@@ -6,8 +6,9 @@ import NodeRules
 
 /// Writes the ``HandoverTable`` of each family, and reads their counters.
 struct HandoverTables: Sendable {
-  var elementLifetime = HandoverTable.elementLifetime
+  var elementLifetime = HandoverTable.elementLifetime { didSet { lastRules = nil } }
   private var writers: [AddressFamily: TableWriter<IPAddress, HandoverPolicy>] = [:]
+  /// The rules of the last write, if it has succeeded.
   private var lastRules: HandoverRules?
   /// The last value of each table's counter of forwarded packets.
   private var packetCounts: [AddressFamily: UInt64] = [:]
@@ -38,12 +39,12 @@ struct HandoverTables: Sendable {
     _ rules: HandoverRules, through socket: borrowing NetfilterSocket, now: ContinuousClock.Instant,
     report: inout WriteReport
   ) throws(LinuxError) {
-    let isRefresh = exchange(&lastRules, with: rules) == rules
+    let isRefresh = exchange(&lastRules, with: nil) == rules
     for family in AddressFamily.allCases where !rules.inheritedFamilies.contains(family) {
       let count = try Self.count(HandoverTable.counterName, family, socket) ?? 0
       if let last = packetCounts[family], count > last { report.forwardedPackets += count - last }
       let definition = HandoverTable(family: family, elementLifetime: elementLifetime)
-      let table = definition.table(for: rules)
+      let table = (isRefresh ? writers[family]?.table : nil) ?? definition.table(for: rules)
       if !table.layout.chains.isEmpty, !supportedFamilies.contains(family) {
         try definition.sample.check(with: socket)
         supportedFamilies.insert(family)
@@ -52,6 +53,7 @@ struct HandoverTables: Sendable {
         table, through: socket, now: now, isRefresh: isRefresh, report: &report)
       packetCounts[family] = isNew ? 0 : count
     }
+    lastRules = rules
   }
 
   /// Returns the number of probes that the kernel has counted on each link.

@@ -106,6 +106,9 @@ package struct TableWriter<Key: Hashable & Sendable, Value: Equatable & Sendable
 
   package init() {}
 
+  /// The table that was last written, or nil if the kernel has none.
+  var table: RuleTable<Key, Value>? { written?.table }
+
   /// Returns whether the table was replaced or removed, which resets its counters.
   ///
   /// - Parameter isRefresh: False if the write is only due to a change of another table.

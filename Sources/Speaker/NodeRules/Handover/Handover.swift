@@ -1,5 +1,4 @@
 import Announcement
-import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
@@ -9,23 +8,12 @@ import NetworkAddresses
 ///
 /// At rest, the only work is one check of the ``PathVerifier`` every 30 s, and a rare ``ConnectionScan``.
 struct Handover: FeaturePlanner {
-  /// The addresses of the Services that this installation may announce from any node.
-  private struct Addresses: Equatable {
-    var all: Set<IPAddress> = []
-    /// All but the nodes' own addresses, which never move and also receive other traffic.
-    var movable: Set<IPAddress> = []
-    /// A TCP port of each movable address that has one.
-    var tcpPorts: [IPAddress: UInt16] = [:]
-  }
-
   /// The current plan, or nil while the speakers cannot cooperate.
   private(set) var planner: HandoverPlanner?
   /// The status to publish, or nil until it includes the connections from before this process started.
   private(set) var status: HandoverStatus?
 
-  private var addresses = Addresses()
-  private var layer2Addresses: Set<IPAddress> = []
-  private var nodeAddresses: NodeAddresses
+  private var addresses = ServiceAddresses()
   private var held = HeldAddresses()
   private var heldBitmap: AddressBitmap?
   private var peers: HandoverPeers
@@ -51,7 +39,7 @@ struct Handover: FeaturePlanner {
     let cluster = pass.overview.cluster
     let starting = unreadySpeakers.filter { cluster.nodes[$0]?.isReady == true }
     peers = HandoverPeers(awaiting: cluster.members.union(starting).subtracting([pass.node]))
-    (nodeAddresses, lastUpdateTime) = (cluster.nodeAddresses, pass.now)
+    lastUpdateTime = pass.now
   }
 
   /// Whether probes arrive on any link, or nil until one has arrived or failed.
@@ -67,7 +55,7 @@ struct Handover: FeaturePlanner {
   private var scan: ConnectionScan? {
     network.map {
       ConnectionScan(
-        addresses: addresses.all, network: $0, filteredLinks: filteredLinks,
+        addresses: Set(addresses.all), network: $0, filteredLinks: filteredLinks,
         looksForStrictFilter: $0.interfaceCount > 1 && !hasStrictFilter)
     }
   }
@@ -108,13 +96,11 @@ struct Handover: FeaturePlanner {
       }
       if old??.addresses != new?.addresses || !effects.isEmpty { isNetworkOutdated = true }
     }
-    if !pass.changes.isEmpty || pass.hasNewOverview && nodeAddresses != cluster.nodeAddresses {
-      updateAddresses(in: pass)
-    }
+    let changedAddresses = updateAddresses(in: pass)
     if pass.overview.usesGossip, pass.hasNewOverview || peers.hasPendingTimeout {
       peers.update(cluster.nodes.filter { $0.key != pass.node }, now: now)
     }
-    let outdated = otherSenders.update(owning: layer2Addresses, peers: peers, in: pass)
+    let outdated = otherSenders.update(owning: addresses.announcedOnLayer2, peers: peers, in: pass)
     if !outdated.isEmpty { effects.append(.speaker(.reannounce(outdated.sorted()))) }
     guard let network = updateNetwork(in: pass) else { return effects }
     if scans.begin(now: now), let scan { effects.append(.scanConnections(scan)) }
@@ -125,13 +111,15 @@ struct Handover: FeaturePlanner {
       return effects
     }
 
-    plan(on: network.links, node: pass.node)
+    plan(on: network.links, node: pass.node, changedAddresses: changedAddresses)
     table.set(.handover(rules)) { previous in
       // The policy of a deleted address only forwards packets of connections that have ended.
       guard case .handover(var old) = previous, old.policies.count > rules.policies.count else {
         return false
       }
-      old.policies = old.policies.filter { addresses.movable.contains($0.key) }
+      for address in changedAddresses where !addresses.movable.contains(address) {
+        old.policies[address] = nil
+      }
       return old == rules
     }
     verifier.update(probes, isDisrupted: peers.mayBeOutdated || peers.isAwaitingPeers, now: now)
@@ -154,30 +142,22 @@ struct Handover: FeaturePlanner {
     ]
   }
 
-  private mutating func updateAddresses(in pass: Pass) {
-    var (new, announced) = (Addresses(), Set<IPAddress>())
-    nodeAddresses = pass.overview.cluster.nodeAddresses
-    let oldLayer2Addresses = exchange(&layer2Addresses, with: [])
-    for service in pass.services.values {
-      new.all.formUnion(service.addresses)
-      if service.isAnnounced { announced.formUnion(service.addresses) }
-      if service.isAnnouncedOnLayer2 { layer2Addresses.formUnion(service.addresses) }
-      for address in service.addresses where nodeAddresses[address] == nil {
-        new.movable.insert(address)
-        if let port = service.tcpPort {
-          new.tcpPorts[address] = min(new.tcpPorts[address] ?? port, port)
-        }
-      }
-    }
-    if exchange(&addresses, with: new) != new { (planner, isNetworkOutdated) = (nil, true) }
+  /// Returns the addresses whose policy or probe may have to change.
+  private mutating func updateAddresses(in pass: Pass) -> Set<IPAddress> {
+    let (oldAnnounced, oldLayer2Addresses) = (addresses.announced, addresses.announcedOnLayer2)
+    let changed = addresses.update(in: pass)
+    if !changed.isEmpty { isNetworkOutdated = true }
+    let announced = addresses.announced
+    guard announced != oldAnnounced else { return changed }
     heldBitmap = nil
-    let withdrawn = held.setAnnounced(announced, now: pass.now).intersection(new.movable)
+    let withdrawn = held.setAnnounced(announced, now: pass.now).filter(addresses.movable.contains)
     // A node that stays in a short chain of a routed address causes no work, so it can wait for the next scan at rest. A
     // user may be watching the count of a node that announces nothing.
     let canWait =
       withdrawn.isDisjoint(with: oldLayer2Addresses) && !announced.isEmpty
       && peers.all.count < SpeakerResponse.Handover.recommendedChainLength
     if !withdrawn.isEmpty, !canWait { scans.recordWithdrawal(now: pass.now) }
+    return changed
   }
 
   /// Returns the node's links, or nil until its interfaces are known.
@@ -185,7 +165,7 @@ struct Handover: FeaturePlanner {
     guard let interfaces, exchange(&isNetworkOutdated, with: false) else { return network }
     let new = HandoverLinks(
       interfaces: interfaces, node: pass.overview.cluster.nodes[pass.node],
-      serviceAddresses: Array(addresses.all))
+      serviceAddresses: addresses.all)
     rules.setInterfaces(interfaces, links: new.links.map(\.address))
     if exchange(&network, with: new) != new {
       hasStrictFilter = false
@@ -194,14 +174,32 @@ struct Handover: FeaturePlanner {
     return new
   }
 
-  private mutating func plan(on links: [LinkAddress], node: String) {
+  private mutating func plan(
+    on links: [LinkAddress], node: String, changedAddresses: Set<IPAddress>
+  ) {
     let bitmap = heldBitmap ?? AddressBitmap(held.all)
     heldBitmap = bitmap
     let failedLinks = verifier.failedLinks.union(filteredLinks.keys).intersection(links)
     let new = HandoverPlanner(
       localNode: node, localLinks: links, failedLinks: failedLinks, held: bitmap, peers: peers)
-    if exchange(&planner, with: new) != new {
+    let changedBits = exchange(&planner, with: new).flatMap(new.changedBits)
+    if let changedBits {
+      let moved =
+        changedBits.isEmpty
+        ? []
+        : addresses.movable.filter {
+          changedBits.contains(AddressBitmap.bit(of: $0))
+        }
+      let outdated = changedAddresses.union(moved)
+      let policies = new.policies(for: outdated.filter(addresses.movable.contains))
+      for address in outdated where rules.policies[address] != policies[address] {
+        rules.policies[address] = policies[address]
+      }
+      assert(rules.policies == new.policies(for: addresses.movable))
+    } else {
       rules.policies = new.policies(for: addresses.movable)
+    }
+    if changedBits == nil || !changedAddresses.isEmpty {
       probes = new.probes(for: addresses.tcpPorts)
       rules.probeDestinations = Set(probes.destinations.values)
     }

@@ -54,6 +54,21 @@ package struct HandoverPlanner: Sendable, Hashable {
     Set(localLinks.filter { link in !candidates(in: link.subnet).contains { $0.link == link } })
   }
 
+  /// Returns the bits of the addresses whose holders differ in an earlier plan, or nil if anything else differs.
+  func changedBits(since old: Self) -> Set<Int>? {
+    guard localLinks == old.localLinks, participants.count == old.participants.count,
+      (contestedAddresses == nil) == (old.contestedAddresses == nil)
+    else { return nil }
+    var bits: Set<Int> = []
+    for (name, peer) in participants {
+      guard var before = old.participants[name] else { return nil }
+      bits.formUnion(peer.addresses.bits(differingFrom: before.addresses))
+      before.addresses = peer.addresses
+      guard before == peer else { return nil }
+    }
+    return bits
+  }
+
   /// Returns the nodes that hold an address and are on the local node's subnet.
   package func chain(for address: IPAddress) -> HandoverChain {
     guard let subnet = localLinks.link(for: address)?.subnet else { return HandoverChain([]) }
@@ -94,7 +109,7 @@ package struct HandoverPlanner: Sendable, Hashable {
     func destination(in subnet: CIDRBlock, of links: [LinkAddress]) -> (
       key: IPAddress, value: UInt16
     )? {
-      ports.filter { links.link(for: $0.key)?.subnet == subnet }.min {
+      ports.lazy.filter { links.link(for: $0.key)?.subnet == subnet }.min {
         $0.key.number < $1.key.number
       }
     }
