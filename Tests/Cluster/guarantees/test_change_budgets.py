@@ -21,15 +21,12 @@ CHANGE_SECONDS = 2.6
 # The last gratuitous frames and checks follow within this time.
 SETTLING_SECONDS = 5
 QUANTITIES = "wakeups", "nftables commits", "gossip messages", "requests to kube-proxy", "writes to the API server"
-# The budgets for each of QUANTITIES, as the mean of three speakers and in addition to their work at rest.
+# The QUANTITIES that a creation, an endpoint change and a deletion may cause, as the mean of three speakers and in addition to
+# their work at rest.
 BUDGETS = {
-    ("layer2", "Cluster", 4): {
-        "creation": (99, 9, 99, 9, 9),
-        "endpoint change": (99, 9, 99, 9, 9),
-        "deletion": (99, 9, 99, 9, 9),
-    },
-    ("layer2", "Local", 6): {"creation": (99, 9, 99, 9, 9), "endpoint change": (99, 9, 99, 9, 9), "deletion": (99, 9, 99, 9, 9)},
-    ("bgp", "Local", 4): {"creation": (99, 9, 99, 9, 9), "endpoint change": (99, 9, 99, 9, 9), "deletion": (99, 9, 99, 9, 9)},
+    ("layer2", "Cluster", 4): [(55, 1, 7, 1.5, 1.5), (10, 0.3, 1, 0.3, 0.1), (32, 0.4, 1, 0.3, 0.5)],
+    ("layer2", "Local", 6): [(55, 1, 7, 1.5, 1.5), (55, 1.7, 11, 0.3, 1.5), (42, 0.6, 4, 0.3, 0.5)],
+    ("bgp", "Local", 4): [(65, 3, 10, 3.5, 3.5), (18, 0.3, 1, 0.3, 0.5), (42, 0.4, 1, 0.3, 0.9)],
 }
 # A request to kube-proxy fits in one segment.
 COUNTERS = """add table inet budgets; flush table inet budgets; add chain inet budgets out { type filter hook output priority 0; }
@@ -108,9 +105,9 @@ def test_everyday_changes_stay_within_their_budgets(installation, record_propert
         work = Work(installation, stack)
         rest = work.of(lambda _: None)
         for case, budgets in BUDGETS.items():
-            for title, change in changes(installation, *case).items():
+            for (title, change), limits in zip(changes(installation, *case).items(), budgets, strict=True):
                 counts = [round(count - base, 1) for count, base in zip(work.of(change), rest, strict=True)]
                 record_property("note", f"{case}, {title}: {counts}")
-                rows = zip(QUANTITIES, counts, budgets[title], strict=True)
+                rows = zip(QUANTITIES, counts, limits, strict=True)
                 exceeded += [f"{case}, {title}: {count} {name}, not {budget}" for name, count, budget in rows if count > budget]
     assert not exceeded

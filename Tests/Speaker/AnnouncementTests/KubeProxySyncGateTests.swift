@@ -389,7 +389,8 @@ private struct FakeKubeProxy {
     proxy.recordChange(at: .seconds(3))
     let web = Self.snapshot(["192.0.2.1"], hasUDP: false)
     let wait = try Self.wait(&gate, for: web, proxy, creationTime: .seconds(2.95))
-    #expect(wait.requests.count <= 8 && wait.end == .seconds(3) + KubeProxySyncGate.timeout)
+    #expect(wait.requests.count <= 8)
+    #expect((.seconds(5) ..< .seconds(5.01)).contains(wait.end))
   }
 
   @Test func `A sync of unknown length does not count as a backlog`() throws {
