@@ -200,7 +200,9 @@ extension FieldFilter {
           ]),
         "status": .fields(
           "observedGeneration",
-          with: ["conditions": .conditions, "extensions": .fields("version image")]),
+          with: [
+            "conditions": .conditions, "extensions": .fields("version image operatorRevision"),
+          ]),
       ]
     case "ServiceBGPStatus": ["status": .fields("node serviceName serviceNamespace peers")]
     case "ServiceL2Status":
