@@ -71,6 +71,7 @@ def container_command(workload: JSONObject, pod: str, node: str, address: str) -
     container = spec["containers"][0]
     account = spec["serviceAccountName"]
     fields = dict(name=pod, namespace=NAMESPACE, nodeName=node, serviceAccountName=account, hostIP=address, podIP=address)
+    fields["labels['pod-template-hash']"] = "5f8d7c9b6"
     env = {}
     for variable in container["env"]:
         field = variable.get("valueFrom", {}).get("fieldRef")
