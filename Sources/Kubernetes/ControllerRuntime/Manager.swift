@@ -131,16 +131,14 @@ package final class Manager: Service {
           onReconcile(name, succeeded)
           lockLatch?.open()
         }
-        let result =
-          if let watchdog {
-            try await watchdog.watch { try await reconciler.reconcile(key) }
-          } else if reconciler.isLongRunning(key) {
-            try await withTaskExecutorPreference(globalConcurrentExecutor) {
-              try await reconciler.reconcile(key)
-            }
-          } else {
+        func reconcile() async throws -> ReconcileResult {
+          guard reconciler.isLongRunning(key) else { return try await reconciler.reconcile(key) }
+          return try await withTaskExecutorPreference(globalConcurrentExecutor) {
             try await reconciler.reconcile(key)
           }
+        }
+        let result =
+          if let watchdog { try await watchdog.watch(reconcile) } else { try await reconcile() }
         succeeded = true
         return result
       })

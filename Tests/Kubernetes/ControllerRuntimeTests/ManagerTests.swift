@@ -3,6 +3,7 @@ import KubernetesClient
 import KubernetesTesting
 import Logging
 import ManualTime
+import NIOCore
 import ServiceLifecycle
 import Synchronization
 import Testing
@@ -41,6 +42,20 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
     func reconcile(_ key: String) async throws -> ReconcileResult {
       try await onReconcile(key)
+      return .done
+    }
+  }
+
+  private struct EventLoopReconciler: Reconciler {
+    let queue: WorkQueue<String>
+    let log: EventLog
+    let concurrency = ReconcileConcurrency(executor: EventLoopTaskExecutor.shared)
+
+    func isLongRunning(_ key: String) -> Bool { key == "long" }
+
+    func reconcile(_ key: String) -> ReconcileResult {
+      log.append("\(key) on the loop: \(EventLoopTaskExecutor.shared.loop.inEventLoop)")
+      log.append("done")
       return .done
     }
   }
@@ -97,6 +112,21 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       timing: LeaseTiming(
         duration: .seconds(120), renewDeadline: .seconds(90), retryPeriod: .milliseconds(20)),
       logger: noOpLogger, onRoleChange: { log.append("\($0)") })
+  }
+
+  @Test(arguments: [false, true])
+  func `only a long-running key leaves the event loop`(hasWatchdog: Bool) async throws {
+    let (manager, log) = (Manager(logger: noOpLogger), EventLog())
+    let reconciler = EventLoopReconciler(queue: manager.makeQueue(), log: log)
+    manager.add(reconciler, name: "loop", watchdog: hasWatchdog ? Watchdog() : nil)
+    for key in ["long", "short"] { reconciler.queue.add(key) }
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      group.addTask { try await manager.run() }
+      try await log.wait(for: "done", count: 2)
+      group.cancelAll()
+    }
+    #expect(
+      log.recordedEntries == ["long on the loop: false", "done", "short on the loop: true", "done"])
   }
 
   @Test func `a reconciler waits only for the caches that it watches`() async throws {
