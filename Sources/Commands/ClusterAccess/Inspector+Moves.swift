@@ -17,7 +17,8 @@ extension Inspector {
   package func drainPlan(for node: String, checksNextNodes: Bool = true, needsCount: Bool = false)
     async throws -> DrainPlan
   {
-    let (cluster, services, endpoints) = try await readPlanInputs(draining: node)
+    let (cluster, services, endpoints) = try await readPlanInputs(
+      draining: node, readsAllEndpoints: checksNextNodes)
     guard cluster.nodes?.contains(where: { $0.metadata.name == node }) == true else {
       throw InspectionError("node \"\(node)\" not found")
     }
@@ -105,11 +106,15 @@ extension Inspector {
     }
   }
 
-  /// - Parameter node: The node to drain. Its speaker is asked for its view only if no other responds, because it must
-  ///   also count connections.
-  private func readPlanInputs(draining node: String? = nil) async throws -> (
-    ClusterSnapshot, [Service], [NamespacedName: UsableEndpoints]
-  ) {
+  /// - Parameters:
+  ///   - node: The node to drain. Its speaker is asked for its view only if no other responds, because it must also count
+  ///     connections.
+  ///   - readsAllEndpoints: Whether to also read the endpoints that decide no announcement.
+  private func readPlanInputs(draining node: String? = nil, readsAllEndpoints: Bool = false)
+    async throws -> (
+      ClusterSnapshot, [Service], [NamespacedName: UsableEndpoints]
+    )
+  {
     let reader = ClusterReader(client: client)
     async let found = reader.loadBalancerServices()
     var cluster = try await readSnapshot(using: reader)
@@ -132,7 +137,7 @@ extension Inspector {
       ($0.spec?.loadBalancerClass ?? "") == ownClass || cluster.announcesDespiteOtherClass($0)
     }
     let endpoints =
-      if cluster.infersAnnouncers || node != nil {
+      if cluster.infersAnnouncers || readsAllEndpoints {
         try await reader.endpoints(of: services.map(\.namespacedName))
       } else {
         try await reader.endpoints(ofLocalPolicyServices: services)

@@ -184,18 +184,8 @@ struct Handover: FeaturePlanner {
       localNode: node, localLinks: links, failedLinks: failedLinks, held: bitmap, peers: peers)
     let changedBits = exchange(&planner, with: new).flatMap(new.changedBits)
     if let changedBits {
-      let moved =
-        changedBits.isEmpty
-        ? []
-        : addresses.movable.filter {
-          changedBits.contains(AddressBitmap.bit(of: $0))
-        }
-      let outdated = changedAddresses.union(moved)
-      let policies = new.policies(for: outdated.filter(addresses.movable.contains))
-      for address in outdated where rules.policies[address] != policies[address] {
-        rules.policies[address] = policies[address]
-      }
-      assert(rules.policies == new.policies(for: addresses.movable))
+      new.update(
+        &rules.policies, for: addresses.movable, changed: changedAddresses, bits: changedBits)
     } else {
       rules.policies = new.policies(for: addresses.movable)
     }

@@ -99,6 +99,23 @@ package struct HandoverPlanner: Sendable, Hashable {
     return policies
   }
 
+  /// Makes earlier policies equal to ``policies(for:)``. It computes only those of the `changed` addresses and of the
+  /// addresses with one of the `bits`.
+  func update(
+    _ policies: inout [IPAddress: HandoverPolicy], for addresses: Set<IPAddress>,
+    changed: Set<IPAddress>, bits: Set<Int>
+  ) {
+    var outdated = changed
+    if !bits.isEmpty {
+      outdated.formUnion(addresses.lazy.filter { bits.contains(AddressBitmap.bit(of: $0)) })
+    }
+    let new = self.policies(for: outdated.filter(addresses.contains))
+    for address in outdated where policies[address] != new[address] {
+      policies[address] = new[address]
+    }
+    assert(policies == self.policies(for: addresses))
+  }
+
   /// Returns the probes that the local node sends and receives.
   ///
   /// On each subnet, a node probes the next node in name order that has a running speaker. The destination is the
