@@ -24,9 +24,10 @@ QUANTITIES = "wakeups", "nftables commits", "gossip messages", "requests to kube
 # The QUANTITIES that a creation, an endpoint change and a deletion may cause, as the mean of three speakers and in addition to
 # their work at rest.
 BUDGETS = {
-    ("layer2", "Cluster", 4): [(55, 1, 7, 1.5, 1.5), (10, 0.3, 1, 0.3, 0.1), (32, 0.4, 1, 0.3, 0.5)],
-    ("layer2", "Local", 6): [(55, 1, 7, 1.5, 1.5), (55, 1.7, 11, 0.3, 1.5), (42, 0.6, 4, 0.3, 0.5)],
-    ("bgp", "Local", 4): [(65, 3, 10, 3.5, 3.5), (18, 0.3, 1, 0.3, 0.5), (42, 0.4, 1, 0.3, 0.9)],
+    ("layer2", "Cluster", 4, "TCP"): [(55, 1, 7, 1.5, 1.5), (10, 0.3, 1, 0.3, 0.1), (32, 0.4, 1, 0.3, 0.5)],
+    ("layer2", "Local", 6, "TCP"): [(55, 1, 7, 1.5, 1.5), (55, 1.7, 11, 0.3, 1.5), (42, 0.6, 4, 0.3, 0.5)],
+    ("layer2", "Cluster", 4, "TCP UDP"): [(55, 1, 7, 2, 1.5), (10, 0.3, 1, 0.3, 0.1), (32, 0.4, 1, 0.3, 0.5)],
+    ("bgp", "Local", 4, "TCP"): [(65, 3, 10, 3.5, 3.5), (18, 0.3, 1, 0.3, 0.5), (42, 0.4, 1, 0.3, 0.9)],
 }
 # A request to kube-proxy fits in one segment.
 COUNTERS = """add table inet budgets; flush table inet budgets; add chain inet budgets out { type filter hook output priority 0; }
@@ -74,7 +75,7 @@ class Work:
         return [totals[quantity] / len(self.pids) / SERVICE_COUNT for quantity in QUANTITIES]
 
 
-def changes(installation, pool, policy, version):
+def changes(installation, pool, policy, version, protocols):
     lab, api = installation.lab, installation.api
     pods = {pod["spec"]["nodeName"]: pod["metadata"]["name"] for pod in api.list("Pod")}
     for pod in pods.values():
@@ -85,7 +86,8 @@ def changes(installation, pool, policy, version):
 
     def create(number):
         spec = {"loadBalancerIP": address(number), "ipFamilies": [f"IPv{version}"], "selector": {f"new-{number}": "true"}}
-        installation.create_service(f"new-{number}", pool, policy, **spec)
+        ports = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080} for name in protocols.split()]
+        installation.create_service(f"new-{number}", pool, policy, ports=ports, **spec)
         # Each earlier attempt would wake the speakers with a request for the address.
         time.sleep(1.5)
         wait_until(lambda: connects(address(number)), f"{address(number)} accepts a connection")

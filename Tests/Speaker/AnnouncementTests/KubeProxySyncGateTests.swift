@@ -393,6 +393,30 @@ private struct FakeKubeProxy {
     #expect((.seconds(5) ..< .seconds(5.01)).contains(wait.end))
   }
 
+  @Test(arguments: [0.5, 3.5, 9], [0.04, 5])
+  func `A new UDP address causes requests on another node only if it moves there`(
+    seconds: Double, syncSeconds: Double
+  ) throws {
+    var proxy = FakeKubeProxy()
+    var gate = Self.gate(knowing: proxy)
+    proxy.recordChange(at: .seconds(2.95))
+    proxy.recordChange(at: .seconds(3), syncDuration: .seconds(syncSeconds))
+    let web = Self.snapshot(["192.0.2.1"])
+    gate.recordCreation(of: web.key, now: Self.start + .seconds(2.95))
+    #expect(!Self.delayedAddresses(&gate, web, at: .seconds(3)).isEmpty)
+    gate.skipWait(for: web.key)
+    #expect(gate.nextRequestTime == nil)
+
+    var later = gate
+    #expect(Self.delayedAddresses(&later, web, at: .seconds(14)).isEmpty)
+    let move = Duration.seconds(3 + seconds)
+    let wait = try Self.wait(&gate, for: web, proxy, at: move)
+    #expect(proxy.hasRules(forChangeAt: .seconds(3), now: wait.end))
+    if proxy.hasRules(forChangeAt: .seconds(3), now: move) {
+      #expect(wait.requests.count == 1 && wait.end - move < .milliseconds(10))
+    }
+  }
+
   @Test func `A sync of unknown length does not count as a backlog`() throws {
     var proxy = FakeKubeProxy()
     proxy.recordChange(at: .seconds(2.96), syncDuration: .milliseconds(10))

@@ -9,7 +9,7 @@ package import NetworkAddresses
 /// the node itself, and every further packet refreshes that entry, so the sender never reaches the Service.
 ///
 /// The wait starts when the Service gets the address, or gets the first endpoint that the node may use. An address that
-/// later moves to another node therefore does not wait again. A node that handover has drained waits for its first ready
+/// later moves to another node therefore does not wait again, except for one request while a UDP Service is new. A node that handover has drained waits for its first ready
 /// endpoint too, because the terminating one can exit at any time.
 ///
 /// The wait lasts at most 2 seconds. If there is no evidence that kube-proxy has received the change, the change is
@@ -87,6 +87,8 @@ package struct KubeProxySyncGate: Sendable {
   /// The creation times of the Services that have yet to start a wait.
   private var creationTimes: CompactDictionary<NamespacedName, ContinuousClock.Instant> = [:]
   private var waits: CompactDictionary<NamespacedName, Wait> = [:]
+  /// The waits of new Services that another node announces. They cause requests only if an address moves here.
+  private var pausedWaits: CompactDictionary<NamespacedName, Wait> = [:]
   private var history = KubeProxySyncHistory()
   /// The Unix epoch on the monotonic clock, or nil if kube-proxy has never responded.
   private var epoch: ContinuousClock.Instant?
@@ -118,6 +120,11 @@ package struct KubeProxySyncGate: Sendable {
     of snapshot: ServiceSnapshot, isPreexisting: Bool, now: ContinuousClock.Instant
   ) -> Set<IPAddress> {
     let key = snapshot.key
+    if let wait = pausedWaits.removeValue(forKey: key),
+      now - wait.start < Self.longestSyncPeriod + Self.syncAllowance
+    {
+      (waits[key], plannedRequestTime) = (wait, now)
+    }
     guard let service = try? snapshot.eligibility.get() else {
       // An address that arrives before its pool is still new when the pool arrives.
       let known = (snapshot.info?.addresses ?? []).filter {
@@ -153,9 +160,11 @@ package struct KubeProxySyncGate: Sendable {
     return wait.addresses
   }
 
-  /// Ends the wait for a Service that this node does not announce, unless an immediate failover would depend on it.
+  /// Ends or pauses the wait for a Service that this node does not announce, unless it may be about to take over traffic.
   package mutating func skipWait(for key: NamespacedName) {
-    if waits[key]?.isCritical == false { waits[key] = nil }
+    guard let wait = waits[key], !wait.isCritical || wait.creationTime != nil else { return }
+    waits[key] = nil
+    if wait.isCritical { pausedWaits[key] = wait }
   }
 
   private mutating func startWait(
@@ -335,7 +344,7 @@ package struct KubeProxySyncGate: Sendable {
         return wait.creationTime.map { now < $0 + pause / 2 ? $0 + pause / 2 : now + pause / 4 }
       }
       // No traffic depends on a new Service yet, so leave its sync more time to finish.
-      let allowance = wait.creationTime == nil ? Self.pollInterval : Self.pollInterval * 2
+      let allowance = wait.creationTime == nil ? Self.pollInterval : Self.pollInterval * 1.5
       return endOfPause(delaying: wait, in: family).map { $0 + allowance } ?? now
     }
     return min(max(times.min() ?? now, now + Self.pollInterval), deadline(of: wait))
