@@ -204,14 +204,15 @@ import Testing
   @Test func `An address is held until its last connection has ended`() {
     var held = HeldAddresses()
     held.setAnnounced([address], now: start)
-    #expect(held.all == [address] && !held.isDraining)
+    #expect(held.all == [address] && !held.isDraining(anyOf: [address]))
     held.setAnnounced([], now: start)
     held.setAddressesWithConnections([], at: start + .seconds(1))
-    #expect(held.all == [address] && held.isDraining)
+    #expect(held.all == [address] && held.isDraining(anyOf: [address]))
+    #expect(!held.isDraining(anyOf: []), "the address of a deleted Service needs no scan")
     held.setAddressesWithConnections([address], at: start + HeldAddresses.convergenceTime)
-    #expect(held.all == [address] && held.isDraining)
+    #expect(held.all == [address] && held.isDraining(anyOf: [address]))
     held.setAddressesWithConnections([], at: start + HeldAddresses.convergenceTime)
-    #expect(held.all.isEmpty && !held.isDraining)
+    #expect(held.all.isEmpty && !held.isDraining(anyOf: [address]))
   }
 
   // MARK: Policies

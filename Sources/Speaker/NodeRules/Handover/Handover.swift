@@ -77,8 +77,10 @@ struct Handover: FeaturePlanner {
       (heldBitmap, filteredLinks) = (nil, result.filteredLinks)
       if result.hasStrictFilter { hasStrictFilter = true }
     }
+    // The release of a deleted address changes no rule, so it can wait for the next scan at rest.
     scans.scheduleNext(
-      isDraining: held.isDraining, mayBeFiltered: hasStrictFilter || !filteredLinks.isEmpty,
+      isDraining: held.isDraining(anyOf: addresses.movable),
+      mayBeFiltered: hasStrictFilter || !filteredLinks.isEmpty,
       now: now)
   }
 

@@ -16,9 +16,10 @@ package struct HeldAddresses: Sendable, Hashable {
     announcedAddresses.union(withdrawalTimes.keys).union(addressesWithConnections)
   }
 
-  /// Whether the node holds an address that it does not announce.
-  package var isDraining: Bool {
-    !withdrawalTimes.isEmpty || !addressesWithConnections.isSubset(of: announcedAddresses)
+  /// Returns whether the node holds one of these addresses without announcing it.
+  package func isDraining(anyOf addresses: Set<IPAddress>) -> Bool {
+    !addressesWithConnections.subtracting(announcedAddresses).union(withdrawalTimes.keys)
+      .isDisjoint(with: addresses)
   }
 
   /// Sets the addresses that the node announces over any protocol, and returns those that it has withdrawn.
