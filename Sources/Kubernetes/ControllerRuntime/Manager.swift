@@ -134,7 +134,9 @@ package final class Manager: Service {
         func reconcile() async throws -> ReconcileResult {
           guard reconciler.isLongRunning(key) else { return try await reconciler.reconcile(key) }
           return try await withTaskExecutorPreference(globalConcurrentExecutor) {
-            try await reconciler.reconcile(key)
+            // A new preference takes effect only at the next suspension.
+            await Task.yield()
+            return try await reconciler.reconcile(key)
           }
         }
         let result =

@@ -119,14 +119,14 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let (manager, log) = (Manager(logger: noOpLogger), EventLog())
     let reconciler = EventLoopReconciler(queue: manager.makeQueue(), log: log)
     manager.add(reconciler, name: "loop", watchdog: hasWatchdog ? Watchdog() : nil)
-    for key in ["long", "short"] { reconciler.queue.add(key) }
+    for key in ["short", "long"] { reconciler.queue.add(key) }
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await manager.run() }
       try await log.wait(for: "done", count: 2)
       group.cancelAll()
     }
     #expect(
-      log.recordedEntries == ["long on the loop: false", "done", "short on the loop: true", "done"])
+      log.recordedEntries == ["short on the loop: true", "done", "long on the loop: false", "done"])
   }
 
   @Test func `a reconciler waits only for the caches that it watches`() async throws {
