@@ -175,7 +175,7 @@ let groups: [[Target]] = [
           "CompactCollections", "Timekeeping", "KubernetesAPI", "KubernetesClient",
           "KubernetesTesting", "LabCluster",
           "ManualTime", "TestEnvironment",
-          "SeededRandomness", inMemoryLogging, logging, serviceLifecycle,
+          "SeededRandomness", inMemoryLogging, logging, nioCore, serviceLifecycle,
         ]),
       tests(
         "HTTPServing",
