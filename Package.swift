@@ -309,7 +309,7 @@ let groups: [[Target]] = [
         "NodeRules",
         [
           "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "Layer2",
-          "Announcement",
+          "Announcement", "CompactCollections",
         ]),
       pure("PathTracing", ["NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "Layer2"]),
       pure(

@@ -56,6 +56,15 @@ import Testing
     #expect(chain([]).policy(of: member(1)) == nil)
   }
 
+  @Test func `Chains with the same rules share one policy`() throws {
+    let policy = try #require(chain([1, 2, 3]).policy(of: member(2)))
+    #expect(policy === chain([3, 2, 1]).policy(of: member(2)))
+    let others = [
+      chain([1, 2]), chain([2, 3]), chain([1, 2], silent: [3]), chain([1, 2, 3, 4]),
+    ]
+    #expect(Set(others.map { $0.policy(of: member(2)) } + [policy]).count == 5)
+  }
+
   @Test(arguments: 1...5)
   func `A packet visits every other member in order, and returns to an origin that is a member`(
     origin: Int

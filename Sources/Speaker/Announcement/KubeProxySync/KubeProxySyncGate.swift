@@ -9,8 +9,9 @@ package import NetworkAddresses
 /// the node itself, and every further packet refreshes that entry, so the sender never reaches the Service.
 ///
 /// The wait starts when the Service gets the address, or gets the first endpoint that the node may use. An address that
-/// later moves to another node therefore does not wait again, except for one request while a UDP Service is new. A node that handover has drained waits for its first ready
-/// endpoint too, because the terminating one can exit at any time.
+/// later moves to another node therefore does not wait again, except for one request while an address that may have UDP
+/// senders is new. A node that handover has drained waits for its first ready endpoint too, because the terminating one
+/// can exit at any time.
 ///
 /// The wait lasts at most 2 seconds. If there is no evidence that kube-proxy has received the change, the change is
 /// assumed to have arrived after 0.5 seconds. kube-proxy clears conntrack entries only if the endpoints change, so a newly

@@ -1,4 +1,5 @@
 import Announcement
+import CompactCollections
 package import NetworkAddresses
 
 /// The nodes that may hold a connection to an address, and the order in which a packet visits them.
@@ -35,6 +36,8 @@ package struct HandoverChain: Sendable, Hashable {
     }
   }
 
+  private static let policies = Interner<HandoverPolicy>(capacity: 256)
+
   /// The members, sorted by node name.
   package let members: [Member]
   /// A working node without a speaker. It cannot pass packets on, so it receives them from the last member.
@@ -61,22 +64,23 @@ package struct HandoverChain: Sendable, Hashable {
     }
     let tags = Self.tags(of: others.count == members.count ? members + [local] : members)
     guard let tag = tags[local.node] else { return nil }
-    var policy = HandoverPolicy(
-      tag: tag, untaggedAction: nextAction(among: others, after: nil),
-      outOfWindowAction: nextAction(among: others, after: nil, mayReset: false),
-      taggedAction: nextAction(among: others, after: local.node),
-      noResetAction: nextAction(among: others, after: local.node, mayReset: false))
+    let taggedAction = nextAction(among: others, after: local.node)
+    var actionsByTag: [UInt8: HandoverPolicy.Action] = [:]
     for origin in others {
       var action = nextAction(among: others.filter { $0.node != origin.node }, after: local.node)
       // A connection that has lost its conntrack entry can continue only on the node that has its Pod.
       if action == .accept {
         action = .forward(to: origin.address, newTag: HandoverPolicy.expiredTags.upperBound)
       }
-      if action != policy.taggedAction, let tag = tags[origin.node] {
-        policy.actionsByTag[tag] = action
-      }
+      if action != taggedAction, let tag = tags[origin.node] { actionsByTag[tag] = action }
     }
-    return policy
+    return Self.policies.intern(
+      HandoverPolicy(
+        tag: tag, untaggedAction: nextAction(among: others, after: nil),
+        outOfWindowAction: nextAction(among: others, after: nil, mayReset: false),
+        taggedAction: taggedAction,
+        noResetAction: nextAction(among: others, after: local.node, mayReset: false),
+        actionsByTag: actionsByTag))
   }
 
   /// - Parameter position: The node that the packet has reached, or nil if it is still at its origin.
@@ -115,39 +119,4 @@ package struct HandoverChain: Sendable, Hashable {
     }
     return Dictionary(owners.map { ($0.value, all[$0.key]) }) { first, _ in first }
   }
-}
-
-/// A node's rules for packets that have no conntrack entry. See ``HandoverChain``.
-package struct HandoverPolicy: Sendable, Hashable {
-  package enum Action: Sendable, Hashable {
-    /// Send the packet to another node. `newTag` replaces the tag of its origin.
-    case forward(to: IPAddress, newTag: UInt8? = nil)
-    /// Process the packet as if there were no handover.
-    case accept
-    /// Drop the packet, so that the client retransmits it.
-    case drop
-  }
-
-  /// The TTLs that identify the origin of a forwarded packet. Clients use an initial TTL of 64, 128 or 255, so their
-  /// packets do not arrive with these values.
-  package static let tags: ClosedRange<UInt8> = 140...219
-  /// The TTL of a packet whose connection may exist on a node that has not served it. The last node drops the packet,
-  /// whatever its own view of the other nodes.
-  package static let noResetTag: UInt8 = 220
-  /// The TTLs of packets that have been through a chain. They are not forwarded again, because raising their TTL could
-  /// keep them in a routing loop forever.
-  package static let expiredTags: ClosedRange<UInt8> = 129...139
-
-  /// The TTL that this node sets when it forwards a packet that came directly from a client.
-  package var tag: UInt8
-  /// The action for a packet without a tag.
-  package var untaggedAction: Action
-  /// The action for an ACK without a tag that does not fit this node's conntrack entry.
-  package var outOfWindowAction: Action
-  /// The action for a tagged packet. The packet keeps its tag when it is forwarded.
-  package var taggedAction: Action
-  /// The action for a packet with ``noResetTag``, and for a tagged ACK that does not fit this node's conntrack entry.
-  package var noResetAction: Action
-  /// The actions that replace ``taggedAction`` for certain tags.
-  package var actionsByTag: [UInt8: Action] = [:]
 }
