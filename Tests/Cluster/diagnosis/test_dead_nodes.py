@@ -48,8 +48,9 @@ def test_status_names_a_crashed_node_before_kubernetes_notices(lab, installation
     cli = installation.cli
 
     def check():
-        [problem] = cli.report("status")["problems"]
-        assert problem["reason"] == "SpeakerUnresponsive" and f"node {node}" in problem["message"]
+        problems = cli.report("status")["problems"]
+        assert [problem["reason"] for problem in problems] == ["SpeakerUnresponsive"]
+        assert f"node {node}" in problems[0]["message"]
         [row] = cli.report("status services web")
         assert row["state"] != "announced" and not row["owners"]
 
