@@ -70,6 +70,23 @@ import Testing
     #expect(history.moves.count == 1)
   }
 
+  @Test(arguments: [Layer2WithholdReason.kubeProxyPending, .ownerUndecided], [false, true])
+  func `A move that has to wait keeps its previous owner`(
+    reason: Layer2WithholdReason, isCanceled: Bool
+  ) {
+    let reasons = [.ownedByOtherNode("worker-1"), reason] + (isCanceled ? [.noUsableEndpoint] : [])
+    let outcomes = reasons.map(Layer2Ownership.Outcome.withheld)
+    var history = Layer2MoveHistory(startTime: wallClockTime)
+    for (before, after) in zip(outcomes, outcomes.dropFirst()) {
+      #expect(record(&history, ownershipChange(from: before, to: after)) == nil)
+    }
+    let arrival = ownershipChange(from: outcomes.last)
+    let move = record(&history, arrival, departure: .init())
+    #expect(move?.previousOwner == (isCanceled ? nil : "worker-1"))
+    #expect(move?.cause == (isCanceled ? nil : .death))
+    #expect(record(&history, ownershipChange(from: arrival.outcome)) == nil)
+  }
+
   @Test func `Each move of a shared address counts once`() {
     let ownedByOther = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
     let arrival = ownershipChange(from: ownedByOther)

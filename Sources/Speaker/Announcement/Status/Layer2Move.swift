@@ -56,6 +56,8 @@ package struct Layer2MoveHistory: Sendable {
   /// The recent moves, oldest first.
   package private(set) var moves: [Layer2Move] = []
   private var latestByService: CompactDictionary<NamespacedName, Layer2Move> = [:]
+  /// The previous owner of each Service for which this node is waiting, for example for kube-proxy.
+  private var formerOwners: CompactDictionary<NamespacedName, String> = [:]
   /// The addresses that have moved to this node and have not been withdrawn since.
   private var movedAddresses: Set<IPAddress> = []
   /// The time of each Service's first announcement. Includes only Services that this node has announced since
@@ -81,13 +83,17 @@ package struct Layer2MoveHistory: Sendable {
   ) -> Layer2Move? {
     movedAddresses.subtract(change.previousAddresses.filter { !change.addresses.contains($0) })
     movedAddresses.shrinkIfSparse()
+    let lastOwner = change.lastOwner ?? formerOwners.removeValue(forKey: service)
+    if [.withheld(.kubeProxyPending), .withheld(.ownerUndecided)].contains(change.outcome) {
+      formerOwners[service] = lastOwner
+    }
     guard change.outcome.announcement != nil else {
       latestByService[service] = nil
       initialAnnouncementTimes[service] = nil
       return nil
     }
     guard !change.addresses.isEmpty else { return nil }
-    guard let previous = change.lastOwner else {
+    guard let previous = lastOwner else {
       if change.isAtStartup { initialAnnouncementTimes[service] = now.time }
       return nil
     }

@@ -128,9 +128,7 @@ final class Layer2Reconciler: Reconciler {
   func record(_ change: Layer2Ownership.Change, of service: NamespacedName) {
     let now = (time.now, time.wallClock)
     var known = change
-    if change.outcome.announcement != nil, let owner = change.lastOwner,
-      core.read({ $0.hasNeverJoined(owner) })
-    {
+    if let owner = change.lastOwner, core.read({ $0.hasNeverJoined(owner) }) {
       known.previousOutcome = nil
     }
     let move = moveHistory.withLock { [change = known] history in
