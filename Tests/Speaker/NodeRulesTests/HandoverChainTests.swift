@@ -60,7 +60,7 @@ import Testing
     let policy = try #require(chain([1, 2, 3]).policy(of: member(2)))
     #expect(policy === chain([3, 2, 1]).policy(of: member(2)))
     let others = [
-      chain([1, 2]), chain([2, 3]), chain([1, 2], silent: [3]), chain([1, 2, 3, 4]),
+      chain([1, 2]), chain([2, 3]), chain([2, 3], silent: [1]), chain([1, 2, 3, 4]),
     ]
     #expect(Set(others.map { $0.policy(of: member(2)) } + [policy]).count == 5)
   }
