@@ -84,6 +84,7 @@ package struct Layer2MoveHistory: Sendable {
     movedAddresses.subtract(change.previousAddresses.filter { !change.addresses.contains($0) })
     movedAddresses.shrinkIfSparse()
     let lastOwner = change.lastOwner ?? formerOwners.removeValue(forKey: service)
+    // A wait during startup is not included, because `recordInitialOwner` reports that move with its own cause.
     if [.withheld(.kubeProxyPending), .withheld(.ownerUndecided)].contains(change.outcome) {
       formerOwners[service] = lastOwner
     }
