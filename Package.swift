@@ -422,8 +422,8 @@ let groups: [[Target]] = [
       pure(
         "OperatorRendering",
         [
-          "CEmbeddedFiles", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
-          "LegacyConfiguration",
+          "CEmbeddedFiles", "CompactCollections", "NetworkAddresses", "KubernetesAPI",
+          "KubernetesYAML", "MetalLBAPI", "LegacyConfiguration",
         ], exclude: ["Resources"]),
       pure(
         "OperatorPlanning",
@@ -469,9 +469,9 @@ let groups: [[Target]] = [
       pure(
         "ClusterModel",
         [
-          "Announcement", "ClusterConfiguration", "FailoverForecasting", "IPAllocation",
-          "KubernetesAPI",
-          "MetalLBAPI", "NetworkAddresses", "OperatorRendering", "ServiceAssignment",
+          "Announcement", "ClusterConfiguration", "CompactCollections", "FailoverForecasting",
+          "IPAllocation", "KubernetesAPI", "MetalLBAPI", "NetworkAddresses", "OperatorRendering",
+          "ServiceAssignment",
         ]),
       pure(
         "ChangePlanning",
@@ -507,8 +507,8 @@ let groups: [[Target]] = [
       shell(
         "Installing",
         [
-          "ClusterAccess", "ClusterConfiguration", "ClusterModel", "Diagnosis",
-          "KubernetesAPI", "KubernetesClient", "MetalLBAPI", "NetworkAddresses",
+          "ClusterAccess", "ClusterConfiguration", "ClusterModel", "CompactCollections",
+          "Diagnosis", "KubernetesAPI", "KubernetesClient", "MetalLBAPI", "NetworkAddresses",
           "OperatorRendering", "Reports", "Timekeeping",
         ]),
       shell(

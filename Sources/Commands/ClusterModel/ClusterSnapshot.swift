@@ -1,5 +1,6 @@
 package import Announcement
 package import ClusterConfiguration
+package import CompactCollections
 package import KubernetesAPI
 package import MetalLBAPI
 package import NetworkAddresses
@@ -21,10 +22,10 @@ package struct ClusterSnapshot: Sendable {
 
   package var location: MetalLBLocation
   /// The installed workloads, or nil if they cannot be read.
-  package var components: InstalledComponents?
-  package var metalLB: MetalLB?
+  @Indirect package var components: InstalledComponents?
+  @Indirect package var metalLB: MetalLB?
   /// The MetalLB resource without its spec, if the spec cannot be decoded. Its conditions still apply.
-  package var undecodableMetalLB: MetalLB?
+  @Indirect package var undecodableMetalLB: MetalLB?
   package var sources: ConfigurationSources
   package var assessment: ConfigurationAssessment
   /// The kinds that could not be read. Objects of these kinds may exist.

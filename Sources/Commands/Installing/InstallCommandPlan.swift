@@ -1,5 +1,6 @@
 import ClusterConfiguration
 import ClusterModel
+import CompactCollections
 import Diagnosis
 import KubernetesAPI
 package import MetalLBAPI
@@ -14,7 +15,7 @@ package struct InstallRequest: Sendable {
   package var architectures: [Architecture]
   /// The address ranges or CIDR blocks of the pool. If empty, no pool is created.
   var addresses: [String]
-  var metalLB: MetalLB?
+  @Indirect var metalLB: MetalLB?
 
   package init(
     image: ImageReference?, architectures: [Architecture], addresses: [String], metalLB: MetalLB?

@@ -1,5 +1,6 @@
 import ClusterConfiguration
 package import ClusterModel
+import CompactCollections
 package import Diagnosis
 package import KubernetesAPI
 import MetalLBAPI
@@ -15,7 +16,7 @@ struct InstallTarget: Sendable {
   var nodes: [Node] = []
   /// The Namespace, or nil if it does not exist.
   var namespaceObject: Namespace?
-  var metalLB: MetalLB?
+  @Indirect var metalLB: MetalLB?
   /// The pools from all sources of configuration.
   var pools: [ConfiguredPool] = []
   var l2Advertisements: [L2Advertisement] = []

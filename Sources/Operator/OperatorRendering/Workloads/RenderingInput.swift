@@ -1,14 +1,15 @@
+package import CompactCollections
 package import KubernetesAPI
 package import MetalLBAPI
 
 /// The input for rendering the workloads.
 package struct RenderingInput: Sendable, Hashable {
-  package var metalLB: MetalLB {
+  @Indirect package var metalLB: MetalLB {
     didSet { spec = metalLB.effectiveSpec }
   }
   /// The settings to render. A component does not start with an option value of a later version.
-  private(set) var spec: MetalLB.Spec
-  package var environment: OperatorEnvironment
+  @Indirect private(set) var spec: MetalLB.Spec
+  @Indirect package var environment: OperatorEnvironment
   package var platform: Platform
   package var backend: BGPBackend
   /// The API server ports that network policies must allow.
