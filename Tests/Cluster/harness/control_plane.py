@@ -181,14 +181,21 @@ class ControlPlane(contextlib.ExitStack):
             --service-account-issuer=test --service-account-key-file=tls.key --service-account-signing-key-file=tls.key
             --enable-admission-plugins=OwnerReferencesPermissionEnforcement --admission-control-config-file=admission.yaml
             --allow-privileged --audit-policy-file=audit.yaml --audit-log-path=audit.log"""
-        self.api_server = self.start("kube-apiserver", command.split() + self._arguments, {"GOGC": self._gogc})
+
+        def start() -> None:
+            self.api_server = self.start("kube-apiserver", command.split() + self._arguments, {"GOGC": self._gogc})
 
         def is_ready():
-            self.api_server.require_running()
+            if self.api_server.process.poll() is not None:
+                # If a Service is created during its first check of the cluster IPs, the server exits a minute later.
+                if "unable to perform initial IP and Port allocation check" in self.api_server.output:
+                    start()
+                self.api_server.require_running()
             socket.create_connection((self.address, self.port)).close()
             return self.api.request("GET", "/readyz") and self.api.request("GET", "/api/v1/namespaces/default")
 
-        wait_until(is_ready, "the API server is ready", interval=0.2, tolerating=(OSError, *API_ERRORS))
+        start()
+        wait_until(is_ready, "the API server is ready", 240, interval=0.2, tolerating=(OSError, *API_ERRORS))
 
     def start_bird(self, configuration: str) -> Background:
         return self.start("bird", ["bird", "-f", "-c", self.write("bird.conf", configuration), "-s", "bird.socket"])
